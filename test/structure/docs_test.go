@@ -1,6 +1,7 @@
 package structure
 
 import (
+	"cmp"
 	"go/ast"
 	"io/fs"
 	"os"
@@ -15,7 +16,7 @@ var (
 	docLink    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	docFile    = regexp.MustCompile("`((?:api|cli|cluster|daemon|deploy|docs|fsm|hostops|internal|placement|rolls|test)/[a-z0-9_/.-]+)`")
 	docGoName  = regexp.MustCompile("`([a-z][a-z0-9_]*\\.go|(?:Test|Benchmark)[A-Z][A-Za-z0-9]*)`")
-	pageInCode = regexp.MustCompile(`docs/[a-z0-9/.-]+\.md`)
+	pageInCode = regexp.MustCompile(`(docs/[A-Za-z0-9/.-]+)\.(?:md|html)(?:#([a-z0-9_-]+)|(?:,| under) "([^"\n]+)")?`)
 	docHeading = regexp.MustCompile(`^#+ (.+)$`)
 	generated  = regexp.MustCompile("^# .*\n\n(Written by `make update`|<!-- written by make update)")
 	notInSlug  = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
@@ -26,6 +27,10 @@ type document struct {
 	path, text string
 	anchors    []string
 	lines      int // with the blocks of code
+}
+
+func anchorOf(heading string) string {
+	return strings.ReplaceAll(notInSlug.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
 }
 
 func readDocs(t *testing.T) map[string]document {
@@ -55,8 +60,7 @@ func readDocs(t *testing.T) map[string]document {
 			} else if !code {
 				d.text += line
 				if m := docHeading.FindStringSubmatch(strings.TrimSpace(line)); m != nil {
-					slug := notInSlug.ReplaceAllString(strings.ToLower(m[1]), "")
-					d.anchors = append(d.anchors, strings.ReplaceAll(slug, " ", "-"))
+					d.anchors = append(d.anchors, anchorOf(m[1]))
 				}
 			}
 		}
@@ -116,44 +120,43 @@ func TestDocsNameGoFilesAndTestsThatExist(t *testing.T) {
 	}
 }
 
-// Comments, help texts and error messages send their readers to pages.
-func TestCodeNamesPagesThatExist(t *testing.T) {
-	for _, f := range parseTree(t) {
-		var texts []string
-		for _, c := range f.ast.Comments {
-			texts = append(texts, c.Text())
+// readSources returns the text of each file that can name a page, by its path. It leaves out the pages themselves,
+// recorded data, and the rolls, whose released files can never change.
+func readSources(t *testing.T) map[string]string {
+	t.Helper()
+	tree, sources := os.DirFS(filepath.Join("..", "..")), map[string]string{}
+	err := fs.WalkDir(tree, ".", func(path string, d fs.DirEntry, err error) error {
+		if err != nil || path == "." {
+			return err
 		}
-		ast.Inspect(f.ast, func(n ast.Node) bool {
-			if lit, ok := n.(*ast.BasicLit); ok {
-				texts = append(texts, lit.Value)
-			}
-			return true
-		})
-		for _, page := range pageInCode.FindAllString(strings.Join(texts, "\n"), -1) {
-			if _, err := os.Stat(filepath.Join("..", "..", page)); err != nil {
-				t.Errorf("%s names %s, which is not there", f.path, page)
-			}
+		hidden := strings.HasPrefix(d.Name(), ".") && path != ".github"
+		if d.IsDir() && (hidden || d.Name() == "testdata" || slices.Contains([]string{"build", "rolls/builtin", "rolls/released"}, path)) {
+			return fs.SkipDir
 		}
+		if d.Type().IsRegular() && !hidden && filepath.Ext(path) != ".md" {
+			text, err := fs.ReadFile(tree, path)
+			sources[path] = string(text)
+			return err
+		}
+		return nil
+	})
+	if err != nil || len(sources) < 50 {
+		t.Fatalf("read only %d files: %v", len(sources), err)
 	}
+	return sources
 }
 
-// releasedPages are named by the messages, help texts and rolls of releases, which cannot change any more.
-// Each page must keep the words that its readers were told to look for.
-var releasedPages = map[string][]string{
-	"docs/design/rolls.md":  {"etc/vcn/"},
-	"docs/operating.md":     {"Public network"},
-	"docs/rolls.md":         {"fields", "templates", "Schedulers", "Queues"},
-	"docs/specification.md": {"reference/specification.md"},
-	"docs/vcnd.yaml.md":     {"reference/vcnd.yaml.md"},
-	"docs/web.md":           {"certificate", "pages.apps"},
-}
-
-func TestPagesThatReleasesNameLeadSomewhere(t *testing.T) {
+// Comments, help texts, error messages, templates and scripts send their readers to pages and to their sections.
+func TestCodeNamesPagesAndSectionsThatExist(t *testing.T) {
 	docs := readDocs(t)
-	for page, words := range releasedPages {
-		for _, want := range words {
-			if !strings.Contains(docs[filepath.Join("..", "..", page)].text, want) {
-				t.Errorf("a release sends people to %s, which is gone or lacks %q", page, want)
+	for path, text := range readSources(t) {
+		for _, m := range pageInCode.FindAllStringSubmatch(text, -1) {
+			page := strings.Replace(m[1], "/index", "/README", 1) + ".md" // the built site calls a README index.html
+			anchor := cmp.Or(m[2], anchorOf(m[3]))
+			if d, ok := docs[filepath.Join("..", "..", page)]; !ok {
+				t.Errorf("%s names %s, which is not there", path, m[0])
+			} else if anchor != "" && !slices.Contains(d.anchors, anchor) {
+				t.Errorf("%s names %s: the page has no such heading", path, m[0])
 			}
 		}
 	}
@@ -162,9 +165,6 @@ func TestPagesThatReleasesNameLeadSomewhere(t *testing.T) {
 func TestEachPageIsInAnIndex(t *testing.T) {
 	docs := readDocs(t)
 	listed := map[string]bool{}
-	for page := range releasedPages {
-		listed[filepath.Join("..", "..", page)] = true
-	}
 	for _, d := range docs {
 		if filepath.Base(d.path) != "README.md" {
 			continue
@@ -176,7 +176,7 @@ func TestEachPageIsInAnIndex(t *testing.T) {
 	}
 	for path := range docs {
 		if !listed[path] {
-			t.Errorf("no index links to %s: add it to docs/README.md or docs/design/README.md", path)
+			t.Errorf("no index links to %s: add it to docs/README.md", path)
 		}
 	}
 }

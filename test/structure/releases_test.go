@@ -44,6 +44,33 @@ func TestChangelogHasASectionForEachRelease(t *testing.T) {
 	}
 }
 
+// numberAsRelease matches a number after a word that introduces releases. Its second group matches what shows that the
+// number is a figure, or the version of another program.
+var numberAsRelease = regexp.MustCompile(`(?i)\b(?:releases?|version|vcn|vcnctl|vcnd|since|before|until|under|from|of|in|to|with|runs?)` +
+	"`?" + `\s+(\d+\.\d+)(\.\d|\s*(?:%|×|[mµ]?s\b|[KMGT]i?B|to\s+\d))?`)
+
+// oldReleasesIn returns the places at which a text names a release before this one.
+func oldReleasesIn(text string) (places []string) {
+	for _, m := range numberAsRelease.FindAllStringSubmatch(text, -1) {
+		if version.Commits[m[1]] != "" && m[2] == "" {
+			places = append(places, m[0])
+		}
+	}
+	return places
+}
+
+func TestOnlyTheChangelogAndTheUpgradePageNameOldReleases(t *testing.T) {
+	for path, d := range readDocs(t) {
+		places := oldReleasesIn(d.text)
+		switch hasHistory := path == releasesPage || filepath.Base(path) == "CHANGELOG.md"; {
+		case hasHistory && len(places) == 0:
+			t.Errorf("found no old release in %s: the pattern is broken", path)
+		case !hasHistory && len(places) > 0:
+			t.Errorf("%s says %q: describe today's vcn there, and move the history to CHANGELOG.md", path, places)
+		}
+	}
+}
+
 func TestPagesNameReleasesByNumber(t *testing.T) {
 	check := func(path, text string) {
 		for _, commit := range commitHash.FindAllString(text, -1) {

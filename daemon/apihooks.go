@@ -75,7 +75,7 @@ func (d *Daemon) dialFrontend(ctx context.Context, reservation string) (net.Conn
 // frontendProblem says to people why a host does not reach a frontend. trouble is what the host knows to be wrong
 // with it. Without any, a route that a firewall blocks looks the same as a frontend that hangs.
 func frontendProblem(host, address, trouble string, err error) *api.Problem {
-	remedy := "an operator has to give host " + host + " a route to port 22 of the public network: see docs/howto/public-addresses.md"
+	remedy := "an operator has to give host " + host + " a route to port 22 of the public network: see docs/howto/networks.md#the-route-to-the-frontends"
 	p := &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict}
 	switch {
 	case errors.Is(err, syscall.ENETUNREACH):

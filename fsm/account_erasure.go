@@ -9,7 +9,7 @@ import (
 )
 
 // A reservation takes its list of people with it after ClosedLife. This file erases what outlives it, after PeopleLife:
-// the records of homes, events, invitations, and people without a role. docs/reference/personal-data.md lists all places.
+// the records of homes, events, invitations, and people without a role. docs/reference/security.md lists all places.
 
 // personReview says when a person is erased, unless they have a role, a session or a token then.
 type personReview struct {

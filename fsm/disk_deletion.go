@@ -10,7 +10,7 @@ import (
 	"vcn/fsm/model"
 )
 
-// This file alone lets data go; a test checks that. docs/design/data.md has the reasons.
+// This file alone lets data go; a test checks that. docs/design/storage.md has the reasons.
 //
 //	in use ── deleteData ──▶ deleted ── its time is over, and no copy reads it ──▶ dropped ── its host reports ──▶ no row
 //	   ▲                        │

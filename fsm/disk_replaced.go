@@ -11,7 +11,7 @@ import (
 )
 
 // When a node gets a new disk, the old one may become a deleted volume of its project. It keeps its ID, so its store
-// neither copies nor renames it. docs/design/data.md has the reasons.
+// neither copies nor renames it. docs/design/storage.md has the reasons.
 
 // OldDisk says what becomes of a node's disk when the node gets a new one.
 type OldDisk int

@@ -20,7 +20,7 @@ import (
 //
 // A backup has the stage saving after these. The original is the disk until the report that the copy is whole.
 // That report switches a move. So a try can be given up at any time, and a transfer holds up nothing else: when the
-// disk gets another size, generation or user, the transfer begins a new try. docs/design/transfers.md has the reasons.
+// disk gets another size, generation or user, the transfer begins a new try. docs/design/storage.md has the reasons.
 
 const tabTransfers table[model.Transfer] = "transfers"
 

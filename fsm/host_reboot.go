@@ -21,7 +21,7 @@ import (
 //	done        it is in service again
 //
 // The leader decides on each step. The state sees to it that only one host is under way, that only an empty host
-// gets an order, and that a failure cancels the rest. docs/design/reboots.md has the reasons.
+// gets an order, and that a failure cancels the rest. docs/design/recovery.md has the reasons.
 
 const rebootFailedReason = "its reboot has failed"
 

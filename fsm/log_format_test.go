@@ -64,7 +64,7 @@ func frozen(format int) bool {
 	return format <= slices.Max(slices.Collect(maps.Keys(releasedVocabularies)))
 }
 
-const needsNewFormat = `this needs a new log format: see "To change what a command does" in docs/howto/checklists.md`
+const needsNewFormat = `this needs a new log format: see "To change what a command does" in docs/developing.md`
 
 func vocabularyPath(format int) string {
 	return filepath.Join("vocabulary", fmt.Sprintf("%d.txt", format))

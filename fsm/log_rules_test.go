@@ -51,7 +51,7 @@ func TestEachRuleDecidesAPinnedLog_Slow(t *testing.T) {
 	}
 	if len(failures) > 0 {
 		slices.Sort(failures)
-		t.Errorf("no pinned log has another result in these cases; see \"To record logs\" in docs/howto/checklists.md:\n%s", strings.Join(failures, "\n"))
+		t.Errorf("no pinned log has another result in these cases; see \"To record logs\" in docs/developing.md:\n%s", strings.Join(failures, "\n"))
 	}
 }
 

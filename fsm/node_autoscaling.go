@@ -17,7 +17,7 @@ import (
 //	given back the leader has it drained when it is idle, as any worker that leaves
 //	due        at Until it stops, whatever the scheduler says: its host may be promised to others then
 //
-// The scheduler knows Until, and starts only jobs that end before it. docs/design/elastic.md has the reasons.
+// The scheduler knows Until, and starts only jobs that end before it. docs/design/autoscaling.md has the reasons.
 
 // queueBytesMax bounds Object.Queue and Object.Workers. A host's longest one is shorter.
 const queueBytesMax = 32 << 10

@@ -9,7 +9,7 @@ import (
 	"vcn/internal/caller"
 )
 
-// This file writes owners, co-owners and sharing. docs/design/data.md says which rows follow which.
+// This file writes owners, co-owners and sharing. docs/design/storage.md says which rows follow which.
 
 // owned is a course or a data volume as it was before a command changed its owners.
 type owned struct {

@@ -8,7 +8,7 @@ import (
 	"vcn/fsm/model"
 )
 
-// nextStates has the states that may follow each state of a reservation. docs/design/lifecycle.md draws them.
+// nextStates has the states that may follow each state of a reservation. docs/design/state.md draws them.
 var nextStates = map[api.State][]api.State{
 	api.StateWaitlisted:   {api.StateBooked, api.StateFailed, api.StateCancelled},
 	api.StateBooked:       {api.StateProvisioning, api.StateParked, api.StateEnding, api.StateFailed, api.StateCancelled},

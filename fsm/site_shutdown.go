@@ -17,7 +17,7 @@ import (
 //	off        nothing holds it up any more (site_shutdown_waits.go), so the power may go
 //	starting   from End on: all stays so until each host has reported, or HostsReturnMax is over
 //
-// docs/design/shutdown.md has the reasons.
+// docs/design/recovery.md has the reasons.
 
 // ErrShutdown refuses a command during a shutdown of the site.
 var ErrShutdown = fmt.Errorf("the site is shut down: %w", ErrState)

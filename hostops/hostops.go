@@ -125,7 +125,7 @@ type Domain struct {
 	Generation  uint64
 	State       DomainState
 	// Ready is true while the guest agent's channel is connected. The guest
-	// opens it as the last thing, when it can do its work (see docs/reference/roll-hooks.md).
+	// opens it as the last thing, when it can do its work (see docs/reference/rolls.md).
 	Ready   bool
 	Started time.Time  // zero if unknown
 	Detail  string     // for people: why it is off, paused or crashed

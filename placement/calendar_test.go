@@ -358,7 +358,7 @@ func TestExtendStopsWhereAScanFindsAHostFull(t *testing.T) {
 	})
 }
 
-// TestEarliestAnswersTheExampleInTheDesignPage keeps docs/design/placement.md true.
+// TestEarliestAnswersTheExampleInTheDesignPage keeps docs/design/planning.md true.
 func TestEarliestAnswersTheExampleInTheDesignPage(t *testing.T) {
 	host := func(id string) Host {
 		return Host{ID: id, Compute: true, Capacity: calendar.Amounts{calendar.Cores: 8}}

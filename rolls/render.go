@@ -54,7 +54,7 @@ type NodeInfo struct {
 }
 
 // Render makes the seed tar of one node: the recipe's seed files and what
-// docs/design/rolls.md lists. The same arguments give the same bytes. Owners are looked up in
+// docs/design/images.md lists. The same arguments give the same bytes. Owners are looked up in
 // the manifest and among the cluster's users. Errors wrap ErrCluster, ErrRender,
 // ErrSecret, ErrOwner or ErrTooLarge.
 func Render(c Cluster, node string, r Recipe, m Manifest) ([]byte, error) {

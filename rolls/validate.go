@@ -346,7 +346,7 @@ func pathFault(p string) string {
 	case strings.ContainsFunc(p, func(r rune) bool { return r < ' ' || r == 0x7f || strings.ContainsRune(`{}\`, r) }):
 		return "a path without control characters, braces and backslashes"
 	case reserved(p):
-		return "a path that vcn does not write itself (see docs/design/rolls.md)"
+		return "a path that vcn does not write itself (see docs/reference/rolls.md#what-a-node-finds)"
 	}
 	return ""
 }

@@ -18,7 +18,7 @@ type Course struct {
 // NotebookRoll brings the notebooks.
 const NotebookRoll = "jupyter"
 
-// What a course needs. docs/howto/run-programs.md has the figures of notebooks, and docs/howto/course.md all rules.
+// What a course needs. docs/howto/jobs.md has the figures of notebooks, and docs/howto/course.md all rules.
 const (
 	systemMemory   = 430 * api.MiB // with the database of accounting
 	shellMemory    = 10 * api.MiB

@@ -309,7 +309,7 @@ func (c *Client) attempt(ctx context.Context, host string, k call, body []byte) 
 func pinned(pool *x509.CertPool) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
-		// Names are not compared (docs/design/api.md says why); the chain is, below.
+		// Names are not compared (docs/design/access.md says why); the chain is, below.
 		InsecureSkipVerify: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			return verifyChain(cs.PeerCertificates, pool)

@@ -15,5 +15,5 @@
 //     the hosts may not remember is repeated only if it cannot have been carried out.
 //   - An answer may have any length. It is decoded while it arrives.
 //
-// Decisions: docs/design/api.md.
+// Decisions: docs/design/access.md.
 package client

@@ -5,5 +5,5 @@
 //
 // Each event has at most about 2 KiB. A slot that the format cannot write is left out.
 //
-// Decisions: docs/design/api.md.
+// Decisions: docs/design/access.md.
 package ical

@@ -21,5 +21,5 @@
 //
 // Reading takes time in proportion to the list's size.
 //
-// Decisions: docs/design/cli.md.
+// Decisions: docs/design/access.md.
 package people

@@ -13,5 +13,5 @@
 // Bounds: at most 400 dates (or what the caller allows, if that is less), from the first
 // start to the last at most 5 years; a rule of at most 512 bytes, 400 exceptions.
 //
-// Decisions: docs/design/api.md.
+// Decisions: docs/design/access.md.
 package recur

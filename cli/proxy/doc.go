@@ -5,5 +5,5 @@
 //	address ──▶ in NO_PROXY, or of this machine ──▶ direct connection
 //	        └─▶ any other ──▶ proxy ──▶ tunnel to the host
 //
-// Decisions: docs/design/api.md.
+// Decisions: docs/design/access.md.
 package proxy

@@ -41,7 +41,7 @@ As with cp -R, files and directories that exist keep their modes unless you give
 a read-only file is not replaced, and sparse files keep their holes. No source overwrites
 another of the same name. A copy to this machine writes through no link below DST.
 Whatever cannot be copied is named, and the exit code is 1 then; it is 255 if ssh fails.
-With exit code 0, the copy is on the disk. docs/reference/copies.md has the rules.
+With exit code 0, the copy is on the disk. docs/howto/files.md has the rules.
 
 A file gets its name only when it is whole. If the connection breaks, the copy goes on
 by itself; it gives up after ten minutes without progress. After that, or after Ctrl-C,

@@ -22,5 +22,5 @@
 // spanMax of time, and swf's own limits of a trace. When the context ends, Run ends
 // within one request's planning.
 //
-// Decisions, and the words of a report: docs/design/simulate.md.
+// Decisions, and the words of a report: docs/design/planning.md.
 package simulate

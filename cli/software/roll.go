@@ -19,7 +19,7 @@ import (
 
 func RollCommand(a *app.App) *cobra.Command {
 	return app.Group("roll", "Look at the rolls, and add others", `Looks at the rolls: bundles of software that clusters are made of. Operators add rolls for
-everybody, and projects for themselves. docs/howto/write-a-roll.md says how to write one.`,
+everybody, and projects for themselves. docs/reference/rolls.md says how to write one.`,
 		app.Examples("List the rolls", "vcnctl roll list", "Add a roll of your own", "vcnctl roll check ./render && vcnctl roll add ./render",
 			"Reserve a cluster with it", "vcnctl reserve mine --workers 4 --for 8h --rolls slurm,render"),
 		app.ListOf(a, "List the rolls", `Lists the rolls that a specification may name, with who added them. The others come with vcn.

@@ -18,12 +18,12 @@
 //   - A file of an Upload or a Download, and a result, appears whole or not at all.
 //   - When an Upload or a Download succeeds, its files are on the disk.
 //   - An Upload or a Download treats existing targets, modes and holes as GNU cp -R does, and no source
-//     overwrites another. docs/reference/copies.md lists the differences.
+//     overwrites another. docs/howto/files.md lists the differences.
 //   - With the same Progress, another run leaves out the files that have arrived and not changed. A large
 //     file goes on after the bytes that are synced or verified, if its source has the same size and time.
 //   - A Fetch keeps each file that it replaces in .vcn/results.
 //   - A Send leaves env files out, and fails if a file differs from its record.
 //   - Each entry that is not copied is in the Report.
 //
-// Decisions: docs/design/cli.md and docs/design/runs.md.
+// Decisions: docs/design/access.md.
 package treecopy

@@ -90,7 +90,7 @@ func checkVerdict(c api.BackupCheck) error {
 	case c.Failure != "":
 		return app.Conflict("the repository of backups cannot be checked: "+c.Failure, "Try restic snapshots on a storage host.")
 	case c.Damage != nil:
-		return app.Conflict("the repository of backups is damaged; "+c.Damage.Summary, "To repair it, see docs/howto/verify.md.")
+		return app.Conflict("the repository of backups is damaged; "+c.Damage.Summary, "To repair it, see docs/howto/backups.md#repair-the-repository.")
 	}
 	return nil
 }

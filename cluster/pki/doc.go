@@ -9,5 +9,5 @@
 //
 // The signer, not the request, decides every name in a certificate.
 //
-// Decisions: docs/design/cluster.md.
+// Decisions: docs/design/raft.md.
 package pki

@@ -7,5 +7,5 @@
 // Other hosts answer only if they believe this one, so CatchUp comes first.
 // An Adoption is "vcnd adopt": the operator declares that the host has moved here.
 //
-// Decisions: docs/design/health.md.
+// Decisions: docs/design/raft.md.
 package admission

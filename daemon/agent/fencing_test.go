@@ -13,7 +13,7 @@ import (
 	"vcn/hostops/fake"
 )
 
-// docs/design/fencing.md lists the safeguards with their tests.
+// docs/design/agent.md lists the safeguards with their tests.
 
 // slowSource answers after a second. Without a leader it vouches for the disk "kept".
 type slowSource struct {

@@ -16,8 +16,7 @@ import (
 	"vcn/rolls/guestapi"
 )
 
-// The programs of roll base that are run in nodes. docs/reference/roll-hooks.md says what each
-// does and prints.
+// The programs of roll base that are run in nodes. docs/reference/rolls.md describes what they do.
 const (
 	liveProgram    = guestapi.Dir + string(guestapi.Live)
 	drainProgram   = guestapi.Dir + "drain"

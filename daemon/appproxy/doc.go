@@ -13,5 +13,5 @@
 //   - Other origins can send a visitor there, and do nothing more with the visitor's cookie.
 //   - All requests and websockets of a visit end when the Gate ends it.
 //
-// The package decides on no rights. Decisions: docs/design/apps.md.
+// The package decides on no rights. Decisions: docs/design/access.md.
 package appproxy

@@ -13,5 +13,5 @@
 //   - A command's entry has all that it did to access (access.go). After a restore the leader collects these (lost.go).
 //   - Nothing here is in the replicated state, and nothing here writes to Raft.
 //
-// Decisions: docs/design/audit.md.
+// Decisions: docs/design/access.md.
 package audit

@@ -134,7 +134,7 @@ func (s *store) guard(db *bbolt.DB, use func() error) error {
 // damageWarning says what is or was damaged, until an operator has removed the files. It is empty if nothing was.
 func (s *store) damageWarning() string {
 	if s.unreadable.Load() {
-		return fmt.Sprintf("its copy of the audit trail, %s, has an entry that cannot be read; see docs/howto/verify.md", s.path)
+		return fmt.Sprintf("its copy of the audit trail, %s, has an entry that cannot be read; see docs/howto/monitor.md#repair-a-damaged-audit-trail", s.path)
 	}
 	aside, _ := filepath.Glob(boltguard.AsidePattern(s.path)) // an odd path finds nothing
 	if len(aside) == 0 {

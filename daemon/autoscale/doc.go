@@ -1,5 +1,5 @@
 // Package autoscale decides which extra workers the clusters with upTo get, keep and give back. It plans through
-// package plan, and starts no goroutine. docs/design/elastic.md has the reasons.
+// package plan, and starts no goroutine. docs/design/autoscaling.md has the reasons.
 //
 //	queue of a frontend ──Scaler.Ask──▶ plan.Ask ──▶ fsm.WorkersProlong or fsm.WorkersFollow
 //

@@ -16,7 +16,7 @@ import (
 
 // The policy keepFree is room that only extra workers see as booked. It lies in a few large pieces, each on one host.
 // The state does not record it: each plan finds the pieces anew, and prefers hosts on which they are free already.
-// docs/design/elastic.md has the reasons.
+// docs/design/autoscaling.md has the reasons.
 
 // freeRoom is where the room of keepFree is to be.
 type freeRoom struct {

@@ -24,7 +24,7 @@ import (
 //	shares_turns.go     decides by recent use what cannot be divided
 //	shares_verdict.go   what the plan of one cluster makes of the division
 //
-// docs/design/elastic.md has the reasons.
+// docs/design/autoscaling.md has the reasons.
 
 // sharedResources are those that a project's part of the room is measured in, beside devices.
 var sharedResources = [...]calendar.Resource{calendar.Cores, calendar.Memory, calendar.Storage}

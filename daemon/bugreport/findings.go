@@ -8,7 +8,7 @@ import (
 	"vcn/api"
 )
 
-// findingPhrases are the words by which docs/howto/doctor.md knows the findings that may have a user's words.
+// findingPhrases are the words by which docs/reference/doctor.md knows the findings that may have a user's words.
 var findingPhrases = []string{
 	"the image of", "has made no step", "was to be provisioned", "was to begin", "was to end", "does not end", "stands still",
 	"was to be usable", "has nodes that do not boot", "the latest change of",

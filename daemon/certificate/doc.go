@@ -4,5 +4,5 @@
 //
 //	due, or the leader has others ──▶ petition ──Ask──▶ leader ──▶ Use between hosts ──▶ Save ──▶ serve
 //
-// Decisions: docs/design/cluster.md.
+// Decisions: docs/design/raft.md.
 package certificate

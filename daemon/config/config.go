@@ -54,7 +54,7 @@ type Config struct {
 	Labels []string `json:"labels,omitempty"`
 	// Devices are the [pools of devices](../howto/offer-gpus.md) that workers may ask for; default: none.
 	Devices []DevicePool `json:"devices,omitempty"`
-	// Shares are the [directories](../howto/shares.md) that clusters may ask for; default: none.
+	// Shares are the [directories](../howto/host-storage.md#share-directories-with-clusters) that clusters may ask for; default: none.
 	Shares []Share `json:"shares,omitempty"`
 
 	API      Listener `json:"api,omitempty,omitzero"`      // the API, for clients and hosts
@@ -62,7 +62,7 @@ type Config struct {
 	Gossip   Listener `json:"gossip,omitempty,omitzero"`   // gossip between hosts
 	Storage  Storage  `json:"storage,omitempty,omitzero"`  // volumes; hosts of class storage only
 	Ceph     Ceph     `json:"ceph,omitempty,omitzero"`     // a [pool of Ceph](../howto/ceph.md) for disks; the same on every host
-	Backup   Backup   `json:"backup,omitempty,omitzero"`   // the [repository of backups](../howto/backups.md#backups); for storage hosts, and with Ceph for hosts that can lead
+	Backup   Backup   `json:"backup,omitempty,omitzero"`   // the [repository of backups](../howto/backups.md#set-up-the-backup-repository); for storage hosts, and with Ceph for hosts that can lead
 	Network  Network  `json:"network,omitempty,omitzero"`  // networks of clusters
 	Nodes    Nodes    `json:"nodes,omitempty,omitzero"`    // servers that clusters use
 	Images   Images   `json:"images,omitempty,omitzero"`   // where images are kept and built
@@ -88,7 +88,7 @@ type Config struct {
 	// WorkerDelay is how long a worker's first start waits for its frontend;
 	// default: 0s.
 	WorkerDelay string `json:"workerDelay,omitempty"`
-	// RebootCommand is the program, with its arguments, that [reboots this host](../howto/patch-day.md). No shell reads it;
+	// RebootCommand is the program, with its arguments, that [reboots this host](../howto/maintenance.md#reboot-all-hosts-for-a-new-kernel). No shell reads it;
 	// default: systemctl reboot if vcnd runs as the systemd unit vcnd.service, else none.
 	RebootCommand []string `json:"rebootCommand,omitempty"`
 	// LogLevel is debug, info, warn or error; default info.
@@ -141,7 +141,7 @@ type Network struct {
 	// Underlay is the link that carries the clusters' networks; default: the link that has address.
 	Underlay string `json:"underlay,omitempty"`
 	// PublicBridge is the bridge of the public network, which the operator makes. Gateways need it if the site has
-	// [public addresses](../howto/public-addresses.md); default: none.
+	// [public addresses](../howto/networks.md#give-frontends-public-addresses); default: none.
 	PublicBridge string `json:"publicBridge,omitempty"`
 	// MTU is the largest packet that guests may send, 1280-9216 bytes; default 1500.
 	MTU int `json:"mtu,omitempty"`
@@ -180,7 +180,7 @@ type Libvirt struct {
 	Accel string `json:"accel,omitempty"`
 	// CPUMode is host-model, or host-passthrough, with which nodes see [the host's own CPU](limits.md#processors-and-numa) and migrate only between equal hosts; default host-model.
 	CPUMode string `json:"cpuMode,omitempty"`
-	// Multifd lets large nodes leave this host on [several connections](migration.md#several-connections); default false.
+	// Multifd lets large nodes leave this host on [several connections](../howto/maintenance.md#migrate-large-nodes-faster); default false.
 	Multifd bool `json:"multifd,omitempty"`
 	// Virtiofsd is the program that serves shares; default /usr/libexec/virtiofsd.
 	Virtiofsd string `json:"virtiofsd,omitempty"`

@@ -13,7 +13,7 @@ type Share struct {
 	Name string `json:"name"` // what projects are granted, such as genomes; the same on all hosts
 	Path string `json:"path"` // a directory of a mounted file system other than the root file system
 	User string `json:"user"` // the account that reads it for nodes; not root, and used for nothing else
-	// NoCache keeps nodes from caching the share. Set it [if files on NFS are deleted or replaced](../howto/shares.md#files-that-change-on-nfs) while nodes run.
+	// NoCache keeps nodes from caching the share. Set it [if files on NFS are deleted or replaced](../howto/host-storage.md#files-that-change-on-nfs) while nodes run.
 	NoCache bool `json:"noCache,omitempty"`
 }
 

@@ -32,7 +32,7 @@ type Backup struct {
 	PasswordFile string `json:"passwordFile,omitempty"` // the file with the repository's password
 	// EnvironmentFile has lines NAME=VALUE for restic, such as AWS_ACCESS_KEY_ID; default: none.
 	EnvironmentFile string `json:"environmentFile,omitempty"`
-	// NoPrune leaves it to the operator to [free the room of forgotten backups](../howto/backups.md#freeing-room).
+	// NoPrune leaves it to the operator to [free the room of forgotten backups](../howto/backups.md#prune-the-repository).
 	NoPrune bool `json:"noPrune,omitempty"`
 }
 

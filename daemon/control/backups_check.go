@@ -94,13 +94,13 @@ func (c *Control) CheckRepository(ctx context.Context, who caller.Caller, req ap
 
 // operatorAdvice has the kinds of events of which operators get a mail, each with the end of that mail.
 var operatorAdvice = map[string]string{
-	fsm.EventRepositoryDamaged:     "A new backup fails if it would need the damaged data. To repair the repository, see docs/howto/verify.md.",
+	fsm.EventRepositoryDamaged:     "A new backup fails if it would need the damaged data. To repair the repository, see docs/howto/backups.md#repair-the-repository.",
 	fsm.EventRepositoryCheckFailed: "vcn tries again each hour. vcnctl doctor says whether it still fails.",
 	fsm.EventRepositoryRepaired:    "vcn repeats no restore that has failed on the damage. vcnctl doctor lists the volumes that are still lost.",
 	fsm.EventPatchStopped:          "The new image may be at fault. If it fails in a second project too, all clusters wait until a node is ready on it. See docs/howto/update-images.md.",
 	fsm.EventPatchOverdue:          "The policy patchWithin is not met for this cluster. vcnctl show says what vcn waits for. See docs/howto/update-images.md.",
 	fsm.EventBackupUnreadable: "vcn now checks the whole repository; vcnctl storage check --last has the result. " +
-		"Repair it as docs/howto/verify.md says, and run vcnctl host forget HOST --restore again.",
+		"Repair it as docs/howto/backups.md#repair-the-repository says, and run vcnctl host forget HOST --restore again.",
 }
 
 // operatorMessages returns the mails to operators about an event.

@@ -27,5 +27,5 @@
 // The comment of each check describes its findings for operators, in a list that begins with "Findings of the kind".
 // test/reference generates docs/reference/doctor.md from these lists, and fails if a finding is not described.
 //
-// Decisions: docs/design/health.md.
+// Decisions: docs/design/raft.md.
 package doctor

@@ -20,11 +20,11 @@ func (l Lacks) Advice() (advice []api.Finding) {
 		{lacking: l.Backups, problem: "the site has no backups, so a lost disk loses homes and volumes",
 			settings: "backup", manual: "docs/howto/backups.md"},
 		{lacking: l.Mail, problem: MailProblem,
-			settings: "notify.mailCommand", manual: "docs/howto/notifications.md#setting-it-up-as-an-operator"},
+			settings: "notify.mailCommand", manual: "docs/howto/login.md#send-mail"},
 		{lacking: l.Certificate, problem: "the site has no certificate that browsers trust, so they warn of it",
-			settings: "pages.acme", manual: "docs/howto/publish-web.md#a-certificate-that-browsers-trust"},
+			settings: "pages.acme", manual: "docs/howto/login.md#a-certificate-that-browsers-trust"},
 		{lacking: l.AppsDomain, problem: "the site has no domain for notebooks and other web applications, so browsers cannot open them",
-			settings: "pages.apps", manual: "docs/howto/publish-web.md#a-domain-for-web-applications"},
+			settings: "pages.apps", manual: "docs/howto/login.md#a-domain-for-notebooks"},
 	} {
 		if need.lacking {
 			advice = append(advice, api.Finding{Kind: api.FindingAdvice, Problem: need.problem, Manual: need.manual}.

@@ -26,7 +26,7 @@ func (e *exam) findRepositoryFaults() {
 	check := e.View.RepositoryCheck()
 	if check.Damage != nil {
 		e.find(api.Finding{Kind: api.FindingBackup, Problem: "the repository of backups is damaged; " + check.Damage.Summary()}.
-			WithRemedy("%s names the packs and backups; repair it as docs/howto/verify.md says", api.Verbatim("vcnctl storage check --last")))
+			WithRemedy("%s names the packs and backups; repair it as docs/howto/backups.md#repair-the-repository says", api.Verbatim("vcnctl storage check --last")))
 		e.summarize("the repository of backups is damaged")
 	}
 	switch {

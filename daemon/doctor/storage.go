@@ -66,7 +66,7 @@ func (e *exam) room(h *model.Host) {
 		e.warn(f.WithProblem("the store %s has only %s left", h.Name, left))
 	}
 	if h.Room.Warning != "" {
-		f = f.WithProblem("the store %s warns: %s", h.Name, h.Room.Warning).WithRemedy("see docs/howto/host-storage.md")
+		f = f.WithProblem("the store %s warns: %s", h.Name, h.Room.Warning).WithRemedy("see docs/howto/host-storage.md#when-a-store-fills-up")
 		if h.Shared {
 			f = f.WithRemedy("see %s", api.Verbatim("ceph status"))
 		}

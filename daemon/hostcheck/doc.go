@@ -14,5 +14,5 @@
 // A check lives in the leader's memory, and only its results enter the replicated state. The next leader releases the
 // cluster of a check that was cut short. No result cordons a host.
 //
-// Decisions: docs/design/health.md.
+// Decisions: docs/design/raft.md.
 package hostcheck

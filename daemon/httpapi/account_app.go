@@ -60,7 +60,7 @@ func (s *Server) openApp(ctx context.Context, in *appIn) (*oneOf[api.AppAddress]
 	}
 	if in.Domain == "" {
 		return nil, newProblem(http.StatusConflict, api.CodeConflict, "this site has no domain for web applications yet",
-			"an operator has to set pages.apps in vcnd.yaml, as docs/howto/publish-web.md describes")
+			"an operator has to set pages.apps in vcnd.yaml, as docs/howto/login.md#a-domain-for-notebooks describes")
 	}
 	keys, err := passKeysOf(v)
 	if err != nil {

@@ -116,7 +116,7 @@ func TestRoutesInTheManualAreInTheDocument(t *testing.T) {
 }
 
 // notARequest matches the examples of vcnd.yaml whose first field is also one of a specification.
-var notARequest = regexp.MustCompile(`^notify:\n +mailCommand:|^shares:\n.* path:|^storage: \{`)
+var notARequest = regexp.MustCompile(`^notify:\n +mailCommand:|^shares:\n.* path:`)
 
 // TestBodiesInTheManualAreValid checks the specifications and projects, whole or in part. TestExamplesOfTheAPIPageRun
 // checks what the scripts send.
@@ -134,7 +134,7 @@ func TestBodiesInTheManualAreValid(t *testing.T) {
 			}
 		}
 	}
-	if found < 15 {
+	if found < 14 {
 		t.Errorf("found only %d examples", found)
 	}
 	for _, wrong := range []string{"name: mine", "workers: [{count: many}]", "slots: {}", "name: p\nquota: 1"} {

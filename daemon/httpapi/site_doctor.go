@@ -143,7 +143,7 @@ func (s doctorRoutes) advice(v *fsm.View) []api.Finding {
 
 func withManual(found []api.Finding) []api.Finding {
 	for i := range found {
-		found[i].Manual = "docs/howto/doctor.md#" + found[i].Kind
+		found[i].Manual = "docs/reference/doctor.md#" + found[i].Kind
 	}
 	return found
 }

@@ -112,7 +112,7 @@ func CheckPublicBridge(c config.Config) error {
 // checkBridge looks for the public network's bridge, which vcnd does not make.
 func checkBridge(links, name string) error {
 	if _, err := os.Stat(filepath.Join(links, name)); err != nil {
-		return fmt.Errorf("network.publicBridge: %q: want the bridge of the public network, and there is no such link: make it, with the public network's card in it, as docs/howto/public-addresses.md tells", name)
+		return fmt.Errorf("network.publicBridge: %q: want the bridge of the public network, and there is no such link: make it, with the public network's card in it, as docs/howto/networks.md#give-frontends-public-addresses tells", name)
 	}
 	if _, err := os.Stat(filepath.Join(links, name, "bridge")); err != nil {
 		return fmt.Errorf("network.publicBridge: %q: want a bridge, and this link is none", name)

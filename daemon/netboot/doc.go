@@ -19,5 +19,5 @@
 //
 // The image is checked by the digest that came over TLS. It holds no keys.
 //
-// Decisions: docs/design/netboot.md.
+// Decisions: docs/design/overview.md.
 package netboot

@@ -26,5 +26,5 @@
 // mails are in flight, and 4096 deliveries wait, 256 for one receiver: about 40 MiB. After
 // 24 hours a message is given up.
 //
-// Decisions: docs/design/notify.md.
+// Decisions: docs/design/access.md.
 package notify

@@ -20,7 +20,7 @@ const (
 	subjectTextMax  = 120 // bytes of the text's first line
 )
 
-// localPattern is part of dot-atom: docs/design/notify.md says what is left out.
+// localPattern is part of dot-atom: docs/design/access.md says what is left out.
 var localPattern = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_+=~'-]*(\.[A-Za-z0-9_+=~'-]+)*$`)
 
 // CheckMail tells whether an address, without a name, is one that mail is sent to.

@@ -12,5 +12,5 @@
 //	trials    how many nodes may try a new edition, across all clusters
 //	warnings  what the owner is told about nodes that stay behind
 //
-// Decisions: docs/design/patching.md.
+// Decisions: docs/design/images.md.
 package patch

@@ -8,5 +8,5 @@
 // remembered between the two steps, and any host can take either. The provider is first asked at
 // the first login: a host starts while it is down.
 //
-// Decisions: docs/design/login.md.
+// Decisions: docs/design/access.md.
 package provider

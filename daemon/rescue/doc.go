@@ -10,5 +10,5 @@
 // Resync is for a group that works: it drops the state of one stopped host that has diverged from the others.
 // RenewCertificate is for a host that was off for longer than its certificate lived.
 //
-// Decisions: docs/design/cluster.md.
+// Decisions: docs/design/raft.md.
 package rescue

@@ -10,5 +10,5 @@
 //
 // A second run skips the steps that are done, so it also finishes a run that was cut short.
 //
-// Decisions: docs/design/setup.md.
+// Decisions: docs/design/overview.md.
 package setup

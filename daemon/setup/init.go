@@ -79,7 +79,7 @@ func (o InitOptions) check(draft config.Config) error {
 		return api.FieldError{Field: "--project", Value: o.Project, Want: "1-40 of a-z, 0-9 and '-', starting with a letter, such as physics"}
 	}
 	if o.Site.PublicPool != "" && draft.Network.PublicBridge == "" {
-		return api.FieldError{Field: "--public-bridge", Want: "the bridge into the network of --public-pool, as docs/howto/public-addresses.md makes it"}
+		return api.FieldError{Field: "--public-bridge", Want: "the bridge into the network of --public-pool, as docs/howto/networks.md#give-frontends-public-addresses makes it"}
 	}
 	return nil
 }

@@ -2,5 +2,5 @@
 // a disk. Run is that process, "vcnd target". Keep, in "vcnd run", starts it where none runs, and replaces one that hangs.
 // AwaitSessions delays its end at a shutdown of the host.
 //
-// Decisions: docs/design/iscsi.md.
+// Decisions: docs/design/storage.md.
 package target

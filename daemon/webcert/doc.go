@@ -6,5 +6,5 @@
 //	ACME server ◀── order ── first host ─┘
 //	   └── TLS-ALPN-01 ──▶ any host: the first has given all others the answer
 //
-// Decisions: docs/design/webui.md.
+// Decisions: docs/design/access.md.
 package webcert

@@ -183,7 +183,7 @@ func (k *Keeper) appsWarning(leaf *x509.Certificate) string {
 	if k.cfg.Apps == "" || slices.ContainsFunc(leaf.DNSNames, func(n string) bool { return strings.EqualFold(n, wildcard) }) {
 		return ""
 	}
-	return "the certificate of the pages lacks the name " + wildcard + ", so browsers warn of each web application; get one with that name, as docs/howto/publish-web.md describes"
+	return "the certificate of the pages lacks the name " + wildcard + ", so browsers warn of each web application; get one with that name, as docs/howto/login.md#a-domain-for-notebooks describes"
 }
 
 // TLSConfig returns the configuration of the API's listeners. hosts returns the host's own certificate.

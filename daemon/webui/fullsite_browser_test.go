@@ -85,8 +85,6 @@ func TestPicturesOfTheManual(t *testing.T) {
 		address, says string
 		height        int64
 	}{
-		{"overview.png", operator, "/overview", "climate", 1300},
-		{"clusters.png", operator, "/clusters", "Century run", 900},
 		{"calendar.png", researcher, "/calendar?workers=4&cpus=64&memory=128GiB&for=1d", "RNA-seq of wheat roots", 900},
 		{"notebook-form.png", researcher, "/reserve/notebook", "It fits", 900},
 		{"workspace.png", operator, "{student}", "Open notebook", 1100},

@@ -8,7 +8,7 @@ import (
 
 const pathManual = "/manual/"
 
-// ManualPage returns the address of a page such as docs/howto/doctor.md#late. It is empty if this host has no manual.
+// ManualPage returns the address of a page such as docs/reference/doctor.md#late. It is empty if this host has no manual.
 func (s Site) ManualPage(page string) string {
 	if s.Manual == nil {
 		return ""

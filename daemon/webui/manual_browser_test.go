@@ -17,22 +17,22 @@ import (
 var usersQuestions = map[string][]string{
 	"cannot log in":                         {"howto/troubleshooting"},
 	"job does not start":                    {"howto/troubleshooting", "howto/jobs"},
-	"transfer large data":                   {"howto/large-data"},
-	"my files are gone":                     {"howto/troubleshooting", "howto/my-files"},
-	"how do I install a Python package?":    {"howto/run-programs", "howto/software", "howto/conda"},
-	"I need more time for my cluster":       {"howto/change", "howto/browser"},
-	"disk quota exceeded":                   {"howto/troubleshooting", "howto/homes"},
-	"add a student to my course":            {"howto/course", "howto/accounts", "tutorial/course"},
-	"R":                                     {"howto/r"},
-	"RStudio":                               {"howto/r"},
-	"install an R package":                  {"howto/r"},
+	"transfer large data":                   {"howto/files"},
+	"my files are gone":                     {"howto/troubleshooting", "howto/files"},
+	"how do I install a Python package?":    {"howto/jobs", "howto/software"},
+	"I need more time for my cluster":       {"howto/change", "howto/connect"},
+	"disk quota exceeded":                   {"howto/troubleshooting", "howto/files"},
+	"add a student to my course":            {"howto/course", "tutorial/course"},
+	"R":                                     {"howto/software"},
+	"RStudio":                               {"howto/software"},
+	"install an R package":                  {"howto/software"},
 	"use a GPU":                             {"howto/gpus"},
 	"restore a deleted file from a backup":  {"howto/backups"},
 	"connect with VS Code":                  {"howto/connect", "howto/jobs"},
 	"start a Jupyter notebook":              {"tutorial/notebook", "howto/jobs"},
-	"share data with a colleague":           {"howto/share-files", "howto/personal-homes", "howto/data-volumes"},
-	"what does my cluster cost":             {"howto/usage", "howto/prices"},
-	"a server has died":                     {"howto/lost-host", "howto/high-availability"},
+	"share data with a colleague":           {"howto/files", "howto/data-volumes"},
+	"what does my cluster cost":             {"howto/costs"},
+	"a server has died":                     {"howto/lost-host"},
 	"update vcn to the new version":         {"howto/upgrade"},
 	"delete my cluster":                     {"howto/change"},
 	"replace a broken server":               {"howto/lost-host"},
@@ -40,7 +40,7 @@ var usersQuestions = map[string][]string{
 	"use a graphics card":                   {"howto/gpus"},
 	"forgot my password":                    {"howto/troubleshooting"},
 	"my job is stuck pending":               {"howto/troubleshooting"},
-	"get an email when my cluster is ready": {"howto/notifications"},
+	"get an email when my cluster is ready": {"howto/reserve"},
 }
 
 // TestManualAnswersUsersQuestions searches the site that "make docs" has built, under the pages' content policy.
@@ -51,7 +51,7 @@ func TestManualAnswersUsersQuestions(t *testing.T) {
 		files.ServeHTTP(w, r)
 	}))
 	t.Cleanup(site.Close)
-	b := browser.Open(t, site.URL+pathManual+"docs/howto/homes.html")
+	b := browser.Open(t, site.URL+pathManual+"docs/howto/files.html")
 	b.Must(`document.querySelector("#sidebar [aria-current]").checkVisibility()`, "the sidebar does not show the page")
 	b.Must(`document.querySelector("#portal").checkVisibility()`, "no link leads back to the pages")
 	b.EveryLook("manual-sidebar")

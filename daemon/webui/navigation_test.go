@@ -52,7 +52,7 @@ func TestHelpLeadsToTheManualIfTheHostHasOne(t *testing.T) {
 	s.manual["index.html"] = &fstest.MapFile{}
 	v.get("/clusters/nothing").wants(t, `href="/manual/docs/"`, `href="https://hpc.example.org/help"`,
 		`href="/manual/docs/howto/troubleshooting.html#a-cluster-or-a-volume-is-not-found"`)
-	v.post(settings, url.Values{"expose": {"https"}}).wants(t, `href="/manual/docs/howto/connect.html#ports-to-the-public"`)
+	v.post(settings, url.Values{"expose": {"https"}}).wants(t, `href="/manual/docs/howto/connect.html#open-or-forward-a-port"`)
 }
 
 func TestTheFrameHasOneFieldThatSearches(t *testing.T) {

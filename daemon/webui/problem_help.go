@@ -13,7 +13,7 @@ import (
 
 // manualSection is a part of the manual that helps with an error.
 type manualSection struct {
-	page    string // such as docs/howto/quotas.md#approval
+	page    string // such as docs/howto/costs.md#approval
 	Heading string
 }
 
@@ -26,9 +26,9 @@ var (
 	helpWithAnything = manualSection{troubleshooting, "Troubleshooting"}
 	helpWithLogin    = manualSection{troubleshooting + "#i-cannot-log-in", "I cannot log in"}
 	helpWithLeader   = manualSection{troubleshooting + "#nothing-can-be-booked-or-changed", "Nothing can be booked or changed"}
-	helpWithLimits   = manualSection{"docs/howto/quotas.md#approval", "Approval"}
-	helpWithRoom     = manualSection{"docs/howto/reserve.md#when-could-i-have-this", "When could I have this?"}
-	helpWithLoad     = manualSection{"docs/howto/api.md#how-often-you-may-ask", "How often you may ask"}
+	helpWithLimits   = manualSection{"docs/howto/costs.md#approval", "Approval"}
+	helpWithRoom     = manualSection{"docs/howto/reserve.md#find-a-free-slot", "Find a free slot"}
+	helpWithLoad     = manualSection{"docs/howto/api.md#rate-limits", "Rate limits"}
 	helpWithConflict = manualSection{troubleshooting + "#a-change-is-refused", "A change is refused"}
 )
 
@@ -57,16 +57,16 @@ var kindHelp = map[api.CauseKind]manualSection{
 	api.CauseShortage:     helpWithRoom,
 	api.CauseLimit:        helpWithLimits,
 	api.CauseWaitlistFull: {"docs/howto/reserve.md#the-waitlist", "The waitlist"},
-	api.CauseBusy:         {"docs/howto/my-files.md#rules", "Rules"},
+	api.CauseBusy:         {"docs/howto/files.md#reach-your-files-without-a-cluster", "Reach your files without a cluster"},
 }
 
 // fieldHelp has the sections that explain fields of a specification.
 var fieldHelp = map[string]manualSection{
 	"rolls":    {"docs/howto/software.md", "Choose and change a cluster's software"},
-	"packages": {"docs/howto/software.md#packages-without-a-roll", "Packages without a roll"},
+	"packages": {"docs/howto/software.md#install-debian-packages", "Install Debian packages"},
 	"volumes":  {"docs/howto/data-volumes.md", "Keep files on data volumes"},
-	"expose":   {"docs/howto/connect.md#ports-to-the-public", "Ports to the public"},
-	"atEnd":    {"docs/howto/change.md#the-end", "The end"},
+	"expose":   {"docs/howto/connect.md#open-or-forward-a-port", "Open or forward a port"},
+	"atEnd":    {"docs/howto/change.md#end-or-delete-a-cluster", "End or delete a cluster"},
 }
 
 var topField = regexp.MustCompile(`^(?:spec\.)?(\w*)`)

@@ -34,7 +34,7 @@ func headingsOf(t *testing.T, page string) map[string]string {
 }
 
 func TestErrorsLinkToSectionsThatTheManualHas(t *testing.T) {
-	sections := []manualSection{helpWithAnything, helpWithLogin, helpWithLimits}
+	sections := []manualSection{helpWithAnything, helpWithLogin, helpWithLimits, helpWithLoad}
 	sections = slices.AppendSeq(slices.AppendSeq(sections, maps.Values(kindHelp)), maps.Values(fieldHelp))
 	for _, help := range codeHelp {
 		if help.page != "" {
@@ -71,7 +71,7 @@ func TestAnErrorHasItsCauseAsItsTitle(t *testing.T) {
 		{conflict(strings.Repeat("many words ", 9)), "This is not possible now", "A change is refused"},
 		{&api.Problem{Status: http.StatusNotFound}, "Nothing has this name", "A cluster or a volume is not found"},
 		{&api.Problem{Code: api.CodeNoFit, Limit: "quota", Detail: "this is beyond the quota"}, "This is beyond the quota", "Approval"},
-		{api.Invalid("", []api.FieldError{{Field: "spec.expose[1]", Want: "a port"}}), "Invalid input: Open ports", "Ports to the public"},
+		{api.Invalid("", []api.FieldError{{Field: "spec.expose[1]", Want: "a port"}}), "Invalid input: Open ports", "Open or forward a port"},
 		{api.Invalid("", []api.FieldError{{Field: "until", Want: "a day"}}), "Invalid input: Until", "Troubleshooting"},
 		{errDeadLink, "This link does not work", "I cannot log in"},
 	} {

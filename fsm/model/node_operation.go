@@ -2,7 +2,7 @@ package model
 
 import "vcn/api"
 
-// OpKind is a way in which a node is stopped, moved or renewed. docs/design/lifecycle.md draws them.
+// OpKind is a way in which a node is stopped, moved or renewed. docs/design/state.md draws them.
 type OpKind int
 
 // The kinds. Of those that overlap on a node, the first one is its operation.

@@ -7,7 +7,7 @@ import (
 	"vcn/api"
 )
 
-// PatchPace has the times that follow from the policy patchWithin; docs/design/patching.md draws them.
+// PatchPace has the times that follow from the policy patchWithin; docs/design/images.md draws them.
 type PatchPace struct {
 	Within time.Duration
 	Since  time.Time // when the policy was switched on, or last shortened

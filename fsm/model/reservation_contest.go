@@ -8,7 +8,7 @@ import (
 )
 
 // Contest is what the plans of other clusters must know of one that competes with them for extra workers. It is in the
-// state, so that a new leader goes on with a handover. docs/design/elastic.md has the reasons.
+// state, so that a new leader goes on with a handover. docs/design/autoscaling.md has the reasons.
 type Contest struct {
 	// Short lists the pools of devices of which it has fewer workers than it could use. "" stands for workers without devices.
 	Short []string  `json:",omitempty"`

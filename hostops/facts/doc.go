@@ -5,5 +5,5 @@
 //	/proc/meminfo, osrelease, qemu --version ───▶ hostops.Facts
 //	/etc/os-release ────────────────────────────▶ System
 //
-// Decisions: docs/design/hostops.md.
+// Decisions: docs/design/agent.md.
 package facts

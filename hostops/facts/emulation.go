@@ -13,8 +13,8 @@ var SlowFeatures = []string{"erms", "fsrm", "la57"}
 // EmulatedCPU returns QEMU's option -cpu for an emulated machine.
 func EmulatedCPU() string { return "max," + strings.Join(SlowFeatures, "=off,") + "=off" }
 
-// emulatedCmdline skips what is slow or useless in an emulated machine. docs/design/libvirt.md says what
-// the options save. The IDE drivers are not in the list, because a node's seed is on an IDE CD-ROM.
+// emulatedCmdline skips what is slow or useless in an emulated machine. docs/design/agent.md has the
+// reasons. The IDE drivers are not in the list, because a node's seed is on an IDE CD-ROM.
 const emulatedCmdline = "quiet mitigations=off random.trust_cpu=on no_timer_check cryptomgr.notests norandmaps " +
 	"rcupdate.rcu_expedited=1 8250.nr_uarts=1 init_on_alloc=0 initcall_blacklist=tracer_init_tracefs,trace_eval_init " +
 	"lsm=landlock,lockdown,yama,apparmor modprobe.blacklist=kvm_amd,kvm,aesni_intel,ghash_clmulni_intel,sha512_ssse3,sha256_ssse3,sha1_ssse3," +

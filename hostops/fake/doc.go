@@ -8,5 +8,5 @@
 // A fault strikes before anything is changed. The fake does no input or output, and all
 // its time is package time's: inside a testing/synctest bubble it lives in virtual time.
 //
-// Decisions: docs/design/hostops.md.
+// Decisions: docs/design/agent.md.
 package fake

@@ -7,5 +7,5 @@
 //
 // The cases know the contract only. What is special to one driver is tested beside it.
 //
-// Decisions: docs/design/hostops.md.
+// Decisions: docs/design/agent.md.
 package hosttest

@@ -22,5 +22,5 @@
 // An image is listed only when it is whole. Once the packages are in the pool, a build
 // touches no network. A build that is cancelled leaves no mount, process or cgroup behind.
 //
-// Decisions: docs/design/images.md and docs/design/build-sandbox.md.
+// Decisions: docs/design/images.md.
 package images

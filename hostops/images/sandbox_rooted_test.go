@@ -67,7 +67,7 @@ dpkg-deb --root-owner-group -b probe probe.deb`
 	return string(out), err
 }
 
-// sandboxCapabilities is the line of /proc/self/status for the ten capabilities that docs/design/build-sandbox.md lists.
+// sandboxCapabilities is the line of /proc/self/status for the ten capabilities that docs/design/images.md lists.
 const sandboxCapabilities = "CapEff:\t00000000880400fb\n"
 
 // reportRights prints what a script may do, and changes nothing outside the tree.

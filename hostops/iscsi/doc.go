@@ -1,6 +1,6 @@
 // Package iscsi is the session layer of vcn's own iSCSI target (RFC 7143): logins
 // with CHAP, sessions, and the transfer of data. It serves Devices and knows nothing
-// of files; vcn's Device is scsi.Unit. The reasons are in docs/design/iscsi.md.
+// of files; vcn's Device is scsi.Unit. The reasons are in docs/design/storage.md.
 //
 //	accept ─▶ login ──────────────▶ bind ─▶ full feature phase
 //	  │ slot   │ address, IQN, CHAP   │       reader ─▶ task ─▶ (R2T ◀─▶ Data-Out) ─▶ worker ─▶ Device.Exec

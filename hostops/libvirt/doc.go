@@ -17,5 +17,5 @@
 //   - A guest that stopped on an I/O error goes on at the next Ensure.
 //   - Run never keeps a node from being stopped.
 //
-// Decisions: docs/design/libvirt.md.
+// Decisions: docs/design/agent.md.
 package libvirt

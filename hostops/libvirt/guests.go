@@ -19,7 +19,7 @@ const (
 	// agentCallMax bounds one exchange with an agent.
 	agentCallMax = 10 * time.Second
 	// pieceBytesMax is how much input goes into one exchange, and commandBytesMax
-	// how long its text may be: docs/design/libvirt.md says why.
+	// how long its text may be: docs/design/agent.md says why.
 	pieceBytesMax   = 32 << 10
 	commandBytesMax = 96 << 10
 	// guestRunMax bounds a command whose caller has set no end.

@@ -19,7 +19,7 @@ import (
 	"vcn/hostops/facts"
 )
 
-// Under Xen a node is a paravirtual machine of libvirt's libxl driver. docs/design/libvirt.md has the reasons for what differs.
+// Under Xen a node is a paravirtual machine of libvirt's libxl driver. docs/design/agent.md has the reasons for what differs.
 
 const (
 	xenURI = "xen:///system"

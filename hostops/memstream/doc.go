@@ -5,5 +5,5 @@
 //	Memory    old ─▶ new   frames in gob: the definition and the number of channels; at the end Paused or Failure
 //	channel   old ─▶ new   one socket of QEMU, as chunks: length (4 bytes), bytes. Length 0 ends it
 //
-// Decisions: docs/design/migration.md.
+// Decisions: docs/design/agent.md.
 package memstream

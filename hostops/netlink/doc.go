@@ -19,5 +19,5 @@
 //   - The host cannot be reached from a private network, nor reach into it.
 //   - A network whose frames the host's firewall drops is listed as unhealthy, with the remedy.
 //
-// Decisions: docs/design/networks.md.
+// Decisions: docs/design/network.md.
 package netlink

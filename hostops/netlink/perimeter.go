@@ -31,7 +31,7 @@ const (
 	allowed, refused = "allowed", "refused"
 )
 
-// perimeter assembles the part of a public guard that closes a cluster: docs/design/networks.md.
+// perimeter assembles the part of a public guard that closes a cluster: docs/design/network.md.
 type perimeter struct {
 	own  uint32 // the frontend's address
 	code asm.Instructions

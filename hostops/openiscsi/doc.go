@@ -24,5 +24,5 @@
 //	logout                  15 s for an answer, then the session is cut
 //	a tool that hangs       given up after its bound; it ends when the kernel lets it
 //
-// Decisions: docs/design/initiator.md.
+// Decisions: docs/design/storage.md.
 package openiscsi

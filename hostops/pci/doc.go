@@ -6,5 +6,5 @@
 // A device that no pool matches is never touched. One that was prepared stays with vfio-pci, so that the host
 // does not read what a tenant has left on it. A failure is a file with the reason, which outlives a reboot.
 //
-// Decisions: docs/design/devices.md.
+// Decisions: docs/design/agent.md.
 package pci

@@ -11,5 +11,5 @@
 //     and nothing beside what was being written.
 //   - The base is found by the overlay's name, never by its header, which QEMU can write.
 //
-// It imports nothing of ours. Decisions: docs/design/volumes.md.
+// It imports nothing of ours. Decisions: docs/design/storage.md.
 package qcow2

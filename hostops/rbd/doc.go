@@ -14,5 +14,5 @@
 // A backup reads a clone through qemu-nbd. The clone's snapshot stays as a baseline, from which Ceph lists the changes
 // for the next backup.
 //
-// Only one Store changes the pool at a time, so it remembers what is there. Decisions: docs/design/ceph.md.
+// Only one Store changes the pool at a time, so it remembers what is there. Decisions: docs/design/storage.md.
 package rbd

@@ -73,9 +73,9 @@ func check(t *testing.T, r Repository, s hostops.CheckSpec) hostops.Damage {
 	return found
 }
 
-// followManual runs a page's block of commands that begins with a comment. It returns their directory.
-func followManual(t *testing.T, r Repository, page, comment string, words *strings.Replacer) string {
-	manual, err := os.ReadFile("../../docs/howto/" + page)
+// followManual runs the block of commands in the page on backups that begins with a comment. It returns their directory.
+func followManual(t *testing.T, r Repository, comment string, words *strings.Replacer) string {
+	manual, err := os.ReadFile("../../docs/howto/backups.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +98,7 @@ func repair(t *testing.T, r Repository, pack string) {
 	if version, _ := r.output(t.Context(), "version"); regexp.MustCompile(`^restic 0\.1[0-6]\.`).Match(version) {
 		comment = "any restic"
 	}
-	followManual(t, r, "verify.md", comment, strings.NewReplacer("PACK", pack, "/srv/backups", r.Location))
+	followManual(t, r, comment, strings.NewReplacer("PACK", pack, "/srv/backups", r.Location))
 }
 
 func TestTheManualCuresAFlippedBitThatTheCheckHasFound_Slow(t *testing.T) {
@@ -148,7 +148,7 @@ func TestKnownDamageIsFoundAgainOutsideThePartUntilItsBackupIsForgotten_Slow(t *
 		t.Fatalf("the check finds %+v, want pack %s and backup %s", found, pack, hit)
 	}
 	repair(t, r, pack)
-	followManual(t, r, "verify.md", "the backups that stay damaged", strings.NewReplacer("BACKUP", hit))
+	followManual(t, r, "the backups that stay damaged", strings.NewReplacer("BACKUP", hit))
 	if left := check(t, r, hostops.CheckSpec{Suspects: []string{pack}}); left.Cause != "" {
 		t.Errorf("after the cure the check finds %+v", left)
 	}

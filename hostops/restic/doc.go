@@ -11,5 +11,5 @@
 // Load also reads the two older formats: one file disk.tar with the pieces as its members, and one raw image disk.raw.
 // A snapshot of the control state has the tag vcn-state and one file, state.vcnsnapshot.
 //
-// The operator makes the repository. Decisions: docs/design/transfers.md and docs/design/data.md.
+// The operator makes the repository. Decisions: docs/design/storage.md.
 package restic

@@ -121,7 +121,7 @@ func TestEachFormatIsRestoredByVcnAndByTheManual(t *testing.T) {
 	}
 	for comment, id := range map[string]string{"a backup with the tag files": files, "a backup with the tag sparse": sparse, "a backup with neither tag": raw} {
 		wantRestored(t, r, id, disk)
-		path := filepath.Join(followManual(t, r, "backups.md", comment, strings.NewReplacer("ID", id)), "disk.raw")
+		path := filepath.Join(followManual(t, r, comment, strings.NewReplacer("ID", id)), "disk.raw")
 		if got, err := os.ReadFile(path); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s: the image has %d bytes, or others: %v", comment, len(got), err)
 		}

@@ -20,5 +20,5 @@
 //   - Sizes only grow. The sum of sizes may exceed the store: booking is the planner's work.
 //   - Withdraw a volume's export before you remove the volume.
 //
-// Decisions: docs/design/volumes.md.
+// Decisions: docs/design/storage.md.
 package volume

@@ -17,5 +17,5 @@
 // between goroutines without locks.
 //
 // Nothing here reads a clock or depends on the order of a map, because the state machine uses it.
-// The decisions are in docs/design/calendar.md.
+// The decisions are in docs/design/planning.md.
 package calendar

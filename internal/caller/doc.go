@@ -6,5 +6,5 @@
 //
 // May decides by roles, and Entitled by who owns an object (ownership.go). MayDo asks both. The zero Caller may do nothing.
 //
-// Decisions: docs/design/httpapi.md.
+// Decisions: docs/design/access.md.
 package caller

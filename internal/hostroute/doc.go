@@ -4,5 +4,5 @@
 // Every request has a host's certificate. That alone gives no power over other hosts' nodes and disks:
 // any host may have been broken into.
 //
-// Decisions: docs/design/hosts-trust.md.
+// Decisions: docs/design/raft.md.
 package hostroute

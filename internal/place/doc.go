@@ -5,5 +5,5 @@
 //	the place where vcnd starts ┼─▶ Judge ─▶ the place to keep, or a Refusal
 //	what other hosts know ──────┘
 //
-// Decisions: docs/design/health.md.
+// Decisions: docs/design/raft.md.
 package place

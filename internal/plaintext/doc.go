@@ -7,5 +7,5 @@
 // Bytes of other encodings stay as they are, and [Fault] names the first line that is not
 // UTF-8.
 //
-// Decisions: docs/design/api.md.
+// Decisions: docs/design/access.md.
 package plaintext

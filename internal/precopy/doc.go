@@ -6,5 +6,5 @@
 //	                      ▲                   ├─ no gain, and the rest fits into the bound ─▶ pause it
 //	                      └──── it shrinks ───┴─ no gain, and it does not fit ──────────────▶ give up
 //
-// Decisions: docs/design/migration.md.
+// Decisions: docs/design/agent.md.
 package precopy

@@ -5,5 +5,5 @@
 //	                            x       x    x     x       owner set by libvirt
 //	QEMU (libvirt-qemu) ── opens ──────────────────────────────┘
 //
-// Decisions: docs/design/hostops.md.
+// Decisions: docs/design/agent.md.
 package qemupath

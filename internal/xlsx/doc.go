@@ -6,5 +6,5 @@
 // reader keeps no tree of them and writes no files. Formulas are not computed: a cell has the value
 // that was saved.
 //
-// Decisions: docs/design/cli.md.
+// Decisions: docs/design/access.md.
 package xlsx

@@ -10,5 +10,5 @@
 // The caller gives a [Limit], which bounds the bytes and the values of the tree. A text that exceeds it is refused
 // before any alias is expanded.
 //
-// Decisions: docs/design/api.md.
+// Decisions: docs/design/access.md.
 package yamltree

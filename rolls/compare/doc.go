@@ -3,5 +3,5 @@
 //
 // The script reports the workers that take no jobs, and how long jobs may run on the others. It also keeps Slurm's
 // reservations in step with the cluster's downtimes, and reports settings of the owner's that are not in effect.
-// docs/design/schedulers.md has the decisions.
+// docs/design/autoscaling.md has the decisions.
 package compare

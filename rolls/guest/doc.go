@@ -26,5 +26,5 @@
 //
 // Package rolls tests the commands, together with the scripts that call them.
 //
-// Decisions: docs/design/guest.md.
+// Decisions: docs/design/images.md.
 package guest

@@ -4,5 +4,5 @@
 // Messages are lines of text. Nodes of released rolls print the same lines, so one parser serves all releases.
 // A node belongs to its owner, so each parser takes any input and returns only what is well formed.
 //
-// The formats: docs/reference/roll-hooks.md.
+// The formats: docs/reference/rolls.md.
 package guestapi

@@ -13,5 +13,5 @@
 // beside the new ones as .vcn-saved. If anything fails, the console says so and the node
 // restarts: a node without identity must not come up as somebody else.
 //
-// Decisions: docs/design/rolls.md.
+// Decisions: docs/design/images.md.
 package main

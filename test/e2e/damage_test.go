@@ -15,7 +15,8 @@ import (
 	"vcn/api"
 )
 
-// TestDamagedFilesAreNamedAndCured flips bits under real hosts, and follows docs/howto/verify.md. It boots no guest.
+// TestDamagedFilesAreNamedAndCured flips bits under real hosts, and follows docs/howto/recover.md and
+// docs/howto/backups.md. It boots no guest.
 func TestDamagedFilesAreNamedAndCured(t *testing.T) {
 	startHosts(t, threeSmallHosts)
 	step(t, "the Raft log and the audit trail of the first host", damagedDatabases)

@@ -103,8 +103,8 @@ func fromDocs(t *testing.T, page, pattern string) string {
 // installIfupdown hands the gateway's links to ifupdown, with the manual's own lines for the public bridge.
 func (d *drifting) installIfupdown(t *testing.T) {
 	ours := strings.NewReplacer("eno2", "eth1", "192.0.2.", strings.TrimSuffix(bed.PublicAddress(), "1"))
-	stanza := ours.Replace(fromDocs(t, "howto/public-addresses.md", `printf 'auto br-pub.*`))
-	route := ours.Replace(fromDocs(t, "howto/public-addresses.md", `(?m)(^ +(up|down) ip .*\n)+`))
+	stanza := ours.Replace(fromDocs(t, "howto/networks.md", `printf 'auto br-pub.*`))
+	route := ours.Replace(fromDocs(t, "howto/networks.md", `(?m)(^ +(up|down) ip .*\n)+`))
 	d.runIfupdown(t, fmt.Sprintf(`cd /etc/network
 mkdir interfaces.d if-pre-up.d if-up.d if-down.d if-post-down.d /run/network
 for phase in pre-up down post-down; do ln -s /lib/bridge-utils/ifupdown.sh if-$phase.d/bridge; done

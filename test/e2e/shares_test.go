@@ -85,7 +85,7 @@ func shareServers(path string) (pids []int) {
 
 // sharesHowTo returns the block of commands that begins with a text.
 func sharesHowTo(t *testing.T, begin string) string {
-	page, err := os.ReadFile("../../docs/howto/shares.md")
+	page, err := os.ReadFile("../../docs/howto/host-storage.md")
 	_, rest, ok := strings.Cut(string(page), "```sh\n"+begin)
 	if !ok {
 		t.Fatalf("the page lacks %q: %v", begin, err)

@@ -77,7 +77,7 @@ func newOwner(t *testing.T, project string) *owner {
 	return o
 }
 
-// ServeHTTP checks a webhook as docs/howto/notifications.md says.
+// ServeHTTP checks a webhook as docs/howto/reserve.md says.
 func (o *owner) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	mac := hmac.New(sha256.New, o.key)

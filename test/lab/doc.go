@@ -28,5 +28,5 @@
 // Bounds: 16 processors, 16 disks, 8 cards, at least 256 MiB of memory; 10 minutes to boot;
 // a request of 4 MiB.
 //
-// Decisions, and what a machine contains: docs/design/lab.md.
+// Decisions: docs/design/testing.md.
 package lab

@@ -18,7 +18,7 @@ const (
 // XenStart is the command that starts the daemons of Xen in a machine with Config.Xen. They are off until then.
 // Xen's hotplug scripts log without logger: each program takes a tenth of a second here, and libxl kills them after 40 s.
 // The first domain gets four times a guest's weight, or a guest that boots starves vcnd until its host counts as dead.
-// libvirtd is confined as on a server, with the rule of AppArmor that docs/howto/xen.md adds.
+// libvirtd is confined as on a server, with the rule of AppArmor that docs/howto/install.md adds.
 const XenStart = `echo 'log() { echo "$0: $*" >&2; }' >/etc/xen/scripts/logging.sh
 SYSTEMCTL_SKIP_REDIRECT=1 /etc/init.d/xen start
 xl sched-credit2 -d 0 -w 1024

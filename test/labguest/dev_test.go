@@ -56,7 +56,7 @@ func (b *bed) newServer(t *testing.T) *host {
 	return h
 }
 
-// TestATrialOnANewServerLeavesNothingBehind does on a server with Debian alone what docs/howto/try.md says about
+// TestATrialOnANewServerLeavesNothingBehind does on a server with Debian alone what docs/howto/install.md says about
 // trying vcn.
 func TestATrialOnANewServerLeavesNothingBehind(t *testing.T) {
 	b := &bed{dir: t.TempDir(), bin: filepath.Join(root(), "build"), began: time.Now()}

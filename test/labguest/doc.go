@@ -8,7 +8,7 @@
 // host instead, which passes emulated devices through to its workers. In "make lab-xen" the second host
 // runs under Xen, and the first is a host of test/testbed. "make lab-server" has no cluster: it runs
 // TestServer of hostops/libvirt on a server with Debian's defaults. In "make lab-reboot" such a server
-// reboots beside two hosts of test/testbed. In "make lab-encrypt" it is alone, and follows docs/howto/encrypt-hosts.md.
+// reboots beside two hosts of test/testbed. In "make lab-encrypt" it is alone, and follows docs/howto/host-storage.md.
 //
 //	this machine ── vcnctl, ssh ──┬── trunk ──────────────┬───── public LAN
 //	  images, built before        │ eth0                  │ eth0       │ eth1 in br-pub
@@ -19,5 +19,5 @@
 //	                         │ worker         │ VLAN│                     │
 //	                         └────────────────┘     └─────────────────────┘
 //
-// Decisions: docs/design/lab.md.
+// Decisions: docs/design/testing.md.
 package labguest

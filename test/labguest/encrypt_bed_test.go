@@ -64,7 +64,7 @@ func newEncryptBed(t *testing.T) *encryptBed {
 	t.Helper()
 	b := &encryptBed{
 		bed:  &bed{dir: t.TempDir(), bin: filepath.Join(root(), "build"), began: time.Now()},
-		page: tutorial.Read(t, "../howto/encrypt-hosts.md"),
+		page: tutorial.Read(t, "../howto/host-storage.md"),
 	}
 	deb := b.uncompressed(t, b.makePackage(t))
 	store := cacheDir("labguest", "images")
@@ -128,7 +128,7 @@ func (b *encryptBed) found(t *testing.T, dir, conf string) {
 		return err == nil, fmt.Sprint(err)
 	})
 	b.awaitServices(t)
-	logIn, _, _ := strings.Cut(page.Block(t, "Start the first host", 1), "\n") // nobody joins
+	logIn, _, _ := strings.Cut(page.Block(t, ownConfiguration.heading, 2), "\n") // nobody joins
 	b.sh(t, b.a, enter+logIn)
 }
 

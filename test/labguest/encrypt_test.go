@@ -19,7 +19,7 @@ import (
 // deviceTimeout is how long systemd waits for a disk unless it is told otherwise.
 const deviceTimeout = 90 * time.Second
 
-// TestLabEncryptNewHost follows docs/howto/encrypt-hosts.md before "vcnd init", with a store of files and a guest.
+// TestLabEncryptNewHost follows docs/howto/host-storage.md before "vcnd init", with a store of files and a guest.
 func TestLabEncryptNewHost(t *testing.T) {
 	b := newEncryptBed(t)
 	b.encrypt(t, b.page.Block(t, "Make the volume", 2))

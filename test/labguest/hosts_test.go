@@ -46,7 +46,7 @@ const publicBridge = "ip link add br-pub type bridge forward_delay 0 && ip link 
 var (
 	ownConfiguration = section{"../howto/install.md", "Configure a host yourself"}
 	firstProject     = section{"three-servers.md", "Let others in"}
-	taggedVLANs      = section{"../howto/public-addresses.md", "A new site with public addresses and tagged VLANs"}
+	taggedVLANs      = section{"../howto/networks.md", "A new site with public addresses and tagged VLANs"}
 )
 
 type section struct{ page, heading string }
@@ -61,7 +61,7 @@ func operatorTypes(t *testing.T, s section, n int, pairs ...string) string {
 func (b *bed) foundSite(t *testing.T, conf string) {
 	t.Helper()
 	// QEMU emulates AMD's virtualisation too, and the lab's kernels do not load KVM
-	// by themselves: docs/design/lab.md says why.
+	// by themselves: docs/design/testing.md says why.
 	b.sh(t, b.a, "ip addr add "+hostA+"/24 dev eth0 && ip link set eth0 up && modprobe kvm_amd && "+publicBridge)
 	if err := b.a.put(bounded(t, askMax), conf, "/etc/vcn/vcnd.yaml"); err != nil {
 		t.Fatal(err)

@@ -33,7 +33,7 @@ func (b *bed) buildSlurmImages(t *testing.T, nodes rolls.System) string {
 }
 
 // startTestbed runs hosts in namespaces of this machine, with the images of a store, and plugs the cables into their
-// networks. docs/design/lab.md says why.
+// networks. docs/design/testing.md says why.
 func (b *bed) startTestbed(t *testing.T, store string, hosts ...testbed.HostConfig) *testbed.Testbed {
 	t.Helper()
 	dir := cacheDir("labbed")

@@ -27,7 +27,7 @@ http {
 func TestATokenWorksThroughNginxAsTheManualSetsItUp(t *testing.T) {
 	s := newSite(t, false)
 	s.check(s.command("../../deploy/install-deps", "servers").Run())
-	manual, err := os.ReadFile("../../docs/howto/publish-web.md")
+	manual, err := os.ReadFile("../../docs/howto/login.md")
 	s.check(err)
 	_, settings, _ := strings.Cut(string(manual), "```nginx\n")
 	settings, _, _ = strings.Cut(settings, "```")

@@ -30,20 +30,13 @@ func blocks(t *testing.T, page string) []string {
 	return out
 }
 
-// ownersNotify begins the one example of a specification on the page of notifications.
-const ownersNotify = "notify: {webhook:"
-
 func TestConfigurationsInTheHandbookAreRead(t *testing.T) {
-	texts := blocks(t, "docs/howto/install.md")
-	for _, page := range []string{"backups", "ceph", "host-storage", "monitor", "network-install", "networks",
-		"notifications", "offer-gpus", "publish-web", "single-sign-on", "update-images", "upgrade"} {
+	var texts []string
+	for _, page := range []string{"backups", "ceph", "host-storage", "install", "login", "monitor", "networks", "offer-gpus", "update-images"} {
 		texts = append(texts, blocks(t, "docs/howto/"+page+".md")...)
 	}
 	for _, text := range texts {
-		if strings.HasPrefix(text, ownersNotify) {
-			continue
-		}
-		if strings.HasPrefix(text, "scrape_configs:") {
+		if strings.HasPrefix(strings.TrimSpace(text), "scrape_configs:") {
 			continue // Prometheus reads this
 		}
 		if !strings.HasPrefix(text, "address:") {
@@ -69,8 +62,11 @@ func TestSpecificationsInPagesAreRead(t *testing.T) {
 	first := strings.Replace(blocks(t, "README.md")[0], shortKey, wholeKey, 1)
 	texts := []string{first}
 	rest := "name: mine\nworkers: [{count: 1}]\nusers: [{name: bob, keys: [" + wholeKey + "]}]\n"
-	for _, block := range slices.Concat(blocks(t, "docs/reference/calendar.md"), blocks(t, "docs/howto/data-volumes.md"),
-		blocks(t, "docs/howto/notifications.md")[:1]) {
+	notify := slices.DeleteFunc(blocks(t, "docs/howto/reserve.md"), func(block string) bool { return !strings.HasPrefix(block, "notify:") })
+	if len(notify) == 0 {
+		t.Error("docs/howto/reserve.md has no example of notify")
+	}
+	for _, block := range slices.Concat(blocks(t, "docs/reference/calendar.md"), blocks(t, "docs/howto/data-volumes.md"), notify) {
 		for line := range strings.Lines(block) {
 			if !strings.HasPrefix(line, "slot:") {
 				line = strings.TrimSuffix(line, "\n") + "\n" + "slot: {start: asap, for: 1h}\n"

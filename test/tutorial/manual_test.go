@@ -11,8 +11,10 @@ import (
 )
 
 // elsewhere has the pages whose commands run on hosts or on the reader's machine, unless vcnctl ssh takes them along.
-var elsewhere = strings.Fields(`api builtin-rolls ceph ceph-on-three-servers checklists cli encrypt-hosts host-storage install networks offer-gpus outage personal-links
-	public-addresses recover three-servers upgrade usage verify workflows write-a-roll xen`)
+var elsewhere = strings.Fields(`api builtin-rolls ceph ceph-on-three-servers cli host-storage install networks offer-gpus recover three-servers upgrade`)
+
+// insideAfterAll has, for some of these pages, the heading of a section whose commands do run inside a cluster.
+var insideAfterAll = map[string]string{"host-storage": "Share directories with clusters", "networks": "Closed clusters"}
 
 // clients run on the reader's machine. Some need a program on the nodes.
 var clients = map[string]string{"vcnctl": "", "vcnd": "", "export": "", "exec": "", "source": "", "xdg-open": "", "rclone": "", "restic": "", "ansible": "", "ansible-playbook": "python3"}
@@ -26,11 +28,15 @@ var (
 )
 
 // shownInside returns the programs that a page runs inside a cluster. In its sentences only known ones count.
-func shownInside(name, page string, rollOf map[string]string) (programs []string) {
+func shownInside(t *testing.T, name, page string, rollOf map[string]string) (programs []string) {
 	for _, m := range remote.FindAllStringSubmatch(page, -1) {
 		programs = append(programs, m[1])
 	}
-	if slices.Contains(elsewhere, name) {
+	if heading, ok := insideAfterAll[name]; ok {
+		if page = Page(page).section(heading); page == "" {
+			t.Errorf("the page %s has no section %q", name, heading)
+		}
+	} else if slices.Contains(elsewhere, name) {
 		return programs
 	}
 	page = ourMake.ReplaceAllString(page, "vcnctl")
@@ -62,7 +68,7 @@ func TestEachCommandWorksOnAPlainClusterOrItsPageNamesTheRoll(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, program := range shownInside(strings.TrimSuffix(filepath.Base(file), ".md"), string(page), rollOf) {
+		for _, program := range shownInside(t, strings.TrimSuffix(filepath.Base(file), ".md"), string(page), rollOf) {
 			switch roll := rollOf[program]; {
 			case roll == "":
 				t.Errorf("%s runs %s: add it to Programs or to clients, or add the page to elsewhere", file, program)

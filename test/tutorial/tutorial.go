@@ -56,12 +56,17 @@ var (
 	word  = regexp.MustCompile(`'[^']*'|"[^"]*"|\S+`)
 )
 
+// section returns the text below a heading of the second level. It is empty if the page has no such heading.
+func (p Page) section(heading string) string {
+	_, text, _ := strings.Cut(string(p), "\n## "+heading+"\n")
+	text, _, _ = strings.Cut(text, "\n## ")
+	return text
+}
+
 // Block returns the n-th block of code below a heading, counted from 0.
 func (p Page) Block(t *testing.T, heading string, n int) string {
 	t.Helper()
-	_, section, _ := strings.Cut(string(p), "\n## "+heading+"\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	blocks := block.FindAllStringSubmatch(section, -1)
+	blocks := block.FindAllStringSubmatch(p.section(heading), -1)
 	if n >= len(blocks) {
 		t.Fatalf("the tutorial has no block %d below %q", n, heading)
 	}

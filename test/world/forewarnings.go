@@ -16,7 +16,7 @@ import (
 
 const shortestWarning = 10 * time.Minute
 
-// forewarnings checks that time alone deletes no data before a person has had the warning that docs/howto/notifications.md
+// forewarnings checks that time alone deletes no data before a person has had the warning that docs/howto/reserve.md
 // promises. It reads mails as a person does: a warning names the cluster or volume, and the right time.
 type forewarnings struct {
 	deadlines map[string]*deadline // by the id of the cluster or volume

@@ -13,7 +13,7 @@ import (
 )
 
 // Without its safeguard, each of these scenarios has two frontends with one address or one disk.
-// docs/design/fencing.md lists all safeguards.
+// docs/design/agent.md lists all safeguards.
 
 func (s *scenario) setGossip(h *host, status string) {
 	h.gossip = status

@@ -15,5 +15,5 @@
 // Bounds: TraceBytesMax of text, after any decompression, LineBytesMax of one
 // line, HeaderFieldsMax of the header. Memory does not grow with the trace.
 //
-// Decisions: docs/design/simulate.md.
+// Decisions: docs/design/planning.md.
 package swf

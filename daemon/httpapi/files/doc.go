@@ -12,5 +12,5 @@
 // SFTP can neither copy nor tell a sparse file, so copies and archives are commands. For an archive the
 // frontend runs pack.pl, and the host makes the zip file and its names.
 //
-// Decisions: docs/design/way-in.md.
+// Decisions: docs/design/access.md.
 package files

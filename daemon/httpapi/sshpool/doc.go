@@ -10,5 +10,5 @@
 // waits. A channel counts against the bounds until the frontend has closed it, too. So a frontend
 // that stops answering uses up only the share of its own cluster.
 //
-// Decisions: docs/design/way-in.md.
+// Decisions: docs/design/access.md.
 package sshpool

@@ -9,5 +9,5 @@
 // Stop ends libvirtd and leaves its guests; KillGuests ends them. A libvirtd does not die
 // with the process that started it: StopDir ends it from another one.
 //
-// Decisions: docs/design/hostops.md.
+// Decisions: docs/design/agent.md.
 package libvirtd

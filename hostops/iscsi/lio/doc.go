@@ -1,7 +1,7 @@
 // Package lio serves volumes by the kernel's own iSCSI target (LIO), which it drives
 // through configfs. It keeps no table: every call says what is to be served, and the
 // package reads from the kernel what is. The reasons, and what is weaker than in the
-// embedded engine, are in docs/design/iscsi.md under "LIO".
+// embedded engine, are in docs/design/storage.md under "LIO".
 //
 //	Publish(export) ─▶ observe ─▶ fence ─▶ furnish ─▶ portals ─▶ enable
 //

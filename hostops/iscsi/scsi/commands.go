@@ -49,7 +49,7 @@ type command struct {
 }
 
 // commands lists what QEMU's initiator and the kernel's send to a disk
-// (docs/design/iscsi.md, "Commands").
+// (docs/design/storage.md, "Commands").
 var commands = []command{
 	{op: opTestUnitReady, action: noAction, usage: "\x00\x00\x00\x00\x00\x00"},
 	{op: opRequestSense, action: noAction, usage: "\x03\x00\x00\x00\xff\x00", run: (*Unit).requestSense, despiteAttention: true},

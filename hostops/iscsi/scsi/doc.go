@@ -1,6 +1,6 @@
 // Package scsi is the disk that vcn's own target serves: one SCSI block device (SPC-4,
-// SBC-3) over one file or block device. It knows nothing of iSCSI. The reasons, and the
-// list of commands with who sends them, are in docs/design/iscsi.md.
+// SBC-3) over one file or block device. It knows nothing of iSCSI. The reasons are
+// in docs/design/storage.md.
 //
 //	session ──Exec(nexus, cdb, out)──▶ Unit ──┬─ our handlers ─▶ File (os file, faults, …)
 //	      │                            │      └─ kept commands ─▶ gotgt api.SCSILu.PerformCommand

@@ -1,7 +1,7 @@
 // Package targetd is the target process: it serves volumes of this host over iSCSI, and
 // the daemon drives it through a unix socket. It is a process of its own, so that
 // restarting or upgrading the daemon never stops a disk. The reasons are in
-// docs/design/iscsi.md.
+// docs/design/storage.md.
 //
 //	daemon ── Client ── JSON over HTTP, unix socket 0600 ──▶ Server ─▶ exports.json (fsync + rename)
 //	(hostops.Targets)                                          │

@@ -2,5 +2,5 @@
 //
 // Hosts ask all day, so it starts no other program while nothing happens.
 //
-// The hooks of schedulers: docs/reference/roll-hooks.md, "Queues".
+// The hooks of schedulers: docs/reference/rolls.md, "Queues".
 package activity

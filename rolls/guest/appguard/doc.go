@@ -5,5 +5,5 @@
 //	                                                ├─▶
 //	a socket, whose original is now PATH.app ───────┘    the system: bytes as they come
 //
-// Decisions: docs/design/apps.md.
+// Decisions: docs/design/access.md.
 package appguard

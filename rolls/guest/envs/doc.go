@@ -4,5 +4,5 @@
 //	                                                               ▲
 //	                              environment.yml ── micromamba ───┘
 //
-// Decisions: docs/design/environments.md.
+// Decisions: docs/design/images.md.
 package envs

@@ -8,5 +8,5 @@
 //
 // An untouched node has no additions. In doubt a change counts as the owner's: a needless warning costs less than a lost edit.
 //
-// What is looked at: docs/howto/what-nodes-run.md.
+// What is looked at: docs/howto/update-images.md.
 package inventory

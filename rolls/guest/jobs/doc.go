@@ -9,5 +9,5 @@
 // Three things run as root. FollowOpenJobs sets the limits of jobs that have asked for none. UpdateHistory keeps the
 // last jobs of each account, and UpdateUse sums up what they have held. Hosts fetch both.
 //
-// Decisions: docs/design/apps.md and docs/design/elastic.md.
+// Decisions: docs/design/access.md and docs/design/autoscaling.md.
 package jobs

@@ -3,5 +3,5 @@
 //
 // Processes and cgroups come and go while they are read, so a file that cannot be read counts as empty.
 //
-// Decisions: docs/design/slices.md.
+// Decisions: docs/design/images.md.
 package limits

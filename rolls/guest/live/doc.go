@@ -4,5 +4,5 @@
 // A change can be applied again at any time. A file or script that fails holds up no other one. A change may
 // take access away, so it goes as far as it can on a full disk.
 //
-// The contract: docs/reference/roll-hooks.md, "While the cluster changes".
+// The contract: docs/reference/rolls.md, "While the cluster changes".
 package live

@@ -8,5 +8,5 @@
 //	removed              edited                it stays
 //	unchanged            anything              nothing happens
 //
-// All work in a home is done with its owner's rights. Decisions: docs/design/way-in.md.
+// All work in a home is done with its owner's rights. Decisions: docs/design/access.md.
 package material

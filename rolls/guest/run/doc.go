@@ -9,5 +9,5 @@
 //
 // The record and the log are in the homes, so they outlast the frontend and the cluster.
 //
-// Decisions: docs/design/runs.md.
+// Decisions: docs/design/access.md.
 package run

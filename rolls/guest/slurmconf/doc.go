@@ -10,5 +10,5 @@
 // Slurm cannot check a configuration without using it. So settings count as accepted once a controller has run with
 // them. If they end the controller, its next start has the accepted ones.
 //
-// The manual: docs/reference/slurm-settings.md. Decisions: docs/design/rolls.md.
+// The manual: docs/reference/schedulers.md. Decisions: docs/design/images.md.
 package slurmconf

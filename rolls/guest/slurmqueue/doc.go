@@ -9,5 +9,5 @@
 //
 // It reads no text that users can choose freely, such as the names and comments of jobs.
 //
-// Decisions: docs/design/schedulers.md.
+// Decisions: docs/design/autoscaling.md.
 package slurmqueue

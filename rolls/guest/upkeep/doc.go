@@ -5,5 +5,5 @@
 //
 // A signal ends any step but dpkg's. A handover waits for dpkg and the restarts, and none begins while it lasts.
 //
-// Decisions: docs/design/guest.md.
+// Decisions: docs/design/images.md.
 package upkeep

@@ -11,5 +11,5 @@
 // ends early, the whole group is killed. When the command itself ends, what it left in
 // the background lives on, as on any host.
 //
-// Decisions: docs/design/lab.md.
+// Decisions: docs/design/testing.md.
 package main

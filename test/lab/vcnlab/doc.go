@@ -12,5 +12,5 @@
 // One machine runs one test binary after the other (go test -p 1): tests of drivers change
 // the whole machine.
 //
-// Decisions: docs/design/lab.md.
+// Decisions: docs/design/testing.md.
 package main

@@ -16,5 +16,5 @@
 // thereby never keeps signals from being read. Files are sent as 'i' frames without
 // a window: TCP's own does.
 //
-// Decisions: docs/design/lab.md.
+// Decisions: docs/design/testing.md.
 package wire

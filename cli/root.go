@@ -76,6 +76,17 @@ func rootCommand(a *app.App) *cobra.Command {
 	return root
 }
 
+// CommandNames returns the names of all commands that have no subcommands, such as "volume list".
+func CommandNames() (names []string) {
+	all := rootCommand(&app.App{}).Commands()
+	for i := 0; i < len(all); i++ {
+		if all = append(all, all[i].Commands()...); !all[i].HasSubCommands() {
+			names = append(names, strings.TrimPrefix(all[i].CommandPath(), "vcnctl "))
+		}
+	}
+	return names
+}
+
 // Help lists commands in the order in which they are added, the common ones first.
 func init() { cobra.EnableCommandSorting = false }
 

@@ -3,7 +3,7 @@
 BENCHMARK = $(TEST) $(TAGS)programs -run '^$$'
 
 # Benchmarks that need no root, those that do, and those of the whole, with guests.
-BENCH = ./api/recur ./cluster ./daemon/agent ./daemon/control ./daemon/httpapi ./daemon/transfer ./daemon/webui ./cli/simulate ./fsm ./hostops/restic ./placement ./rolls ./test/bench
+BENCH = ./api/recur ./cluster ./daemon/agent ./daemon/control ./daemon/httpapi ./daemon/transfer ./daemon/webui ./cli/simulate ./fsm ./hostops/restic ./placement ./rolls ./test/bench ./test/breadth
 BENCH_ROOTED = ./hostops/volume ./hostops/netlink ./hostops/iscsi/targetd
 BENCH_CALENDAR = Calendar|WhenRefused
 

@@ -14,6 +14,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
+	"vcn/daemon/webui/webuitest"
 	"vcn/fsm"
 )
 
@@ -172,7 +173,7 @@ func (v *visitor) statusOf(method, address string) int {
 // gives, or that offers what it would refuse.
 func TestEachPageIsListedForTheHelpdeskOrRefusesIt_Slow(t *testing.T) {
 	s := newHelpdeskSite(t)
-	routes, token := s.server.Patterns(), s.helpdesk()
+	routes, token := webuitest.Patterns(s.server), s.helpdesk()
 	for _, route := range helpdeskPages {
 		if !slices.Contains(routes, route) {
 			t.Errorf("helpdeskPages has %s, which is no route", route)

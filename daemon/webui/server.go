@@ -61,6 +61,9 @@ func (s *Server) Stop() { s.stop() }
 // ServeHTTP serves a page, or what the API has at that path.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.handler.ServeHTTP(w, r) }
 
+// Routes returns the routes of all pages, forms and streams, for tests that must visit each of them.
+func (s *Server) Routes() []*http.ServeMux { return []*http.ServeMux{s.pageRoutes(), s.streamRoutes()} }
+
 // pageRoutes returns the routes of all pages and forms.
 func (s *Server) pageRoutes() *http.ServeMux {
 	pages := http.NewServeMux()

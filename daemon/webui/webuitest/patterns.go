@@ -1,14 +1,16 @@
-package webui
+package webuitest
 
 import (
 	"maps"
 	"reflect"
 	"slices"
+
+	"vcn/daemon/webui"
 )
 
 // Patterns returns the patterns of all pages, forms and streams. A ServeMux does not list them, so they are read
 // from the nodes of its tree.
-func (s *Server) Patterns() []string {
+func Patterns(s *webui.Server) []string {
 	found := map[string]bool{}
 	var visit func(v reflect.Value)
 	visit = func(v reflect.Value) {
@@ -35,7 +37,6 @@ func (s *Server) Patterns() []string {
 			}
 		}
 	}
-	visit(reflect.ValueOf(s.pageRoutes()))
-	visit(reflect.ValueOf(s.streamRoutes()))
+	visit(reflect.ValueOf(s.Routes()))
 	return slices.Sorted(maps.Keys(found))
 }

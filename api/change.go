@@ -213,6 +213,7 @@ func GroupOf(node string) string {
 // only the whole is wrong, the specification's.
 func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 	var k checker
+	stored := spec
 	if c.Name != nil {
 		spec.Name = *c.Name
 	}
@@ -272,14 +273,14 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 		}
 	}
 	if len(k.errs) == 0 {
-		k.errs = spec.ValidateBooked()
+		k.errs = spec.ValidateChanged(stored)
 	}
 	return spec, k.errs
 }
 
 // applyUsers returns the accounts after the change. New ones come last.
 func (c Change) applyUsers(k *checker, users []User) []User {
-	users = slices.Clone(users)
+	users = append(slices.Grow(users[:0:0], len(users)+len(c.Users)), users...)
 	at := func(name string) int { return slices.IndexFunc(users, func(u User) bool { return u.Name == name }) }
 	for i, name := range c.RemoveUsers {
 		j := at(name)

@@ -122,7 +122,10 @@ var systemUsers = []string{
 }
 
 // checker collects field errors, at most FieldErrorsMax.
-type checker struct{ errs []FieldError }
+type checker struct {
+	errs   []FieldError
+	stored []User // the accounts of the reservation that is changed; their keys were checked when they were stored
+}
 
 func (c *checker) add(e FieldError) {
 	if len(c.errs) < FieldErrorsMax {
@@ -159,14 +162,18 @@ func (c *checker) quantity(field string, q, lo, hi Quantity) {
 
 // Validate checks a specification, after Defaults, against every limit that
 // needs no clock and no knowledge of the hosts. It returns nil if all is well.
-func (s Spec) Validate() []FieldError { return s.validate(len(s.Each) == 0 && !s.AllMembers) }
+func (s Spec) Validate() []FieldError { return s.validate(len(s.Each) == 0 && !s.AllMembers, nil) }
 
 // ValidateBooked is Validate for a reservation that exists. It may have lost its last account, when that
 // member left the project.
-func (s Spec) ValidateBooked() []FieldError { return s.validate(false) }
+func (s Spec) ValidateBooked() []FieldError { return s.validate(false, nil) }
 
-func (s Spec) validate(needsUsers bool) []FieldError {
-	var c checker
+// ValidateChanged is ValidateBooked for a specification that a change has made of a stored one. It does not parse the
+// stored ssh keys again, which a large course has a thousand of on each date.
+func (s Spec) ValidateChanged(stored Spec) []FieldError { return s.validate(false, stored.Users) }
+
+func (s Spec) validate(needsUsers bool, stored []User) []FieldError {
+	c := checker{stored: stored}
 	if !nameShape.MatchString(s.Name) {
 		c.bad("name", s.Name, wantName)
 	} else if s.Slot.Repeat != "" && len(s.Name) > SeriesNameMax {
@@ -335,13 +342,25 @@ func wantPackageFor(text string) string {
 	return names[0] + ": the names of packages have small letters, and neither spaces nor '_'. Those for R and Python begin with r-cran-, r-bioc- or python3-"
 }
 
+// isAccountName reports whether a name matches userShape. A change of a large course checks 100 000 names,
+// for which a regular expression is too slow.
+func isAccountName(name string) bool {
+	for i, c := range []byte(name) {
+		mayFollow := '0' <= c && c <= '9' || c == '_' || c == '-'
+		if isLetter := 'a' <= c && c <= 'z'; !isLetter && (i == 0 || !mayFollow) {
+			return false
+		}
+	}
+	return name != "" && len(name) <= 31
+}
+
 // AccountFault returns what is wanted instead of a name that no account can have. It is empty if
 // the name is right.
 func AccountFault(name string) string {
 	switch {
 	case slices.Contains(systemUsers, name) || strings.HasPrefix(name, "systemd-"):
 		return "a name that is not the system's own"
-	case !userShape.MatchString(name):
+	case !isAccountName(name):
 		return wantUser
 	}
 	return ""
@@ -357,18 +376,28 @@ func (c *checker) users(field string, users []User, keyless bool) {
 		c.bad(field, fmt.Sprintf("%d users", len(users)), fmt.Sprintf("at most %d", AccountsMax))
 		return
 	}
-	seen := map[string]bool{}
-	for i, u := range users {
-		at := fmt.Sprintf("%s[%d]", field, i)
+	seen, storedKeys := make(map[string]bool, len(users)), make(map[string][]string, len(c.stored))
+	for i := range c.stored {
+		if u := &c.stored[i]; len(u.Keys) > 0 {
+			storedKeys[u.Name] = u.Keys
+		}
+	}
+	for i := range users {
+		u, before := &users[i], len(c.errs)
 		if want := AccountFault(u.Name); want != "" {
-			c.bad(at+".name", u.Name, want)
+			c.bad(".name", u.Name, want)
 		} else if seen[u.Name] {
-			c.bad(at+".name", u.Name, "a name no other user has")
+			c.bad(".name", u.Name, "a name no other user has")
 		}
 		seen[u.Name] = true
-		c.identity(at+".person", u.Person)
-		if len(u.Keys) > 0 || !keyless && !u.Link {
-			c.keys(at+".keys", u.Keys)
+		c.identity(".person", u.Person)
+		hasNewKeys := len(u.Keys) > 0 && !slices.Equal(u.Keys, storedKeys[u.Name])
+		lacksKeys := len(u.Keys) == 0 && !keyless && !u.Link
+		if hasNewKeys || lacksKeys {
+			c.keys(".keys", u.Keys)
+		}
+		for k := before; k < len(c.errs); k++ { // formatting the path of each account would take longer than its checks
+			c.errs[k].Field = fmt.Sprintf("%s[%d]%s", field, i, c.errs[k].Field)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 // content works out rolls and nodes.
 func (w *changePlan) content() error {
 	spec := w.cmd.Spec
-	if errs := spec.ValidateBooked(); len(errs) > 0 {
+	if errs := spec.ValidateChanged(w.r.Spec); len(errs) > 0 {
 		return invalid("", errs)
 	}
 	if had, has := w.r.Spec.ScratchSpace(), spec.ScratchSpace(); had != nil && has != nil && has.Over > had.Over {

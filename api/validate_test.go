@@ -1,0 +1,34 @@
+package api
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestIsAccountNameAgreesWithUserShape(t *testing.T) {
+	names := []string{"", strings.Repeat("a", 31), strings.Repeat("a", 32), "ä", "aä"}
+	for c := range 256 {
+		one := string([]byte{byte(c)})
+		names = append(names, one, "a"+one, one+"a", "a"+one+"a")
+	}
+	for _, name := range names {
+		if got, want := isAccountName(name), userShape.MatchString(name); got != want {
+			t.Errorf("isAccountName(%q) = %t, want %t", name, got, want)
+		}
+	}
+}
+
+func TestValidateChangedChecksKeysThatAreNotStored(t *testing.T) {
+	stored := Spec{Users: []User{{Name: "ana", Keys: []string{"stored"}}, {Name: "ben", Keys: []string{"stored"}}}}
+	changed := Spec{Users: []User{stored.Users[0], {Name: "ben", Keys: []string{"stored", "other"}}, {Name: "cleo", Keys: []string{"stored"}}}}
+	var got []string
+	for _, e := range changed.ValidateChanged(stored) {
+		if strings.HasPrefix(e.Field, "users") {
+			got = append(got, e.Field)
+		}
+	}
+	if want := []string{"users[1].keys[0]", "users[1].keys[1]", "users[2].keys[0]"}; !slices.Equal(got, want) {
+		t.Errorf("the wrong fields are %q, want %q", got, want)
+	}
+}

@@ -73,14 +73,15 @@ type AccountChanges struct {
 // Against returns the same change of was, if possible with only the accounts that differ.
 func (c ReservationChange) Against(was *model.Reservation) ReservationChange {
 	var d AccountChanges
-	had, stays := byName(was.Spec.Users), byName(c.Spec.Users)
-	for _, u := range was.Spec.Users {
+	before, after := DifferingAccounts(was.Spec.Users, c.Spec.Users)
+	had, stays := byName(before), byName(after)
+	for _, u := range before {
 		if _, ok := stays[u.Name]; !ok {
 			d.Remove = append(d.Remove, u.Name)
 		}
 	}
-	for _, u := range c.Spec.Users {
-		if i, ok := had[u.Name]; !ok || !reflect.DeepEqual(was.Spec.Users[i], u) {
+	for _, u := range after {
+		if i, ok := had[u.Name]; !ok || !reflect.DeepEqual(before[i], u) {
 			d.Set = append(d.Set, u)
 		}
 	}
@@ -95,8 +96,14 @@ func (d AccountChanges) applyTo(had []api.User) []api.User {
 	if len(d.Remove)+len(d.Set) == 0 {
 		return had
 	}
-	out := slices.DeleteFunc(slices.Clone(had), func(u api.User) bool { return slices.Contains(d.Remove, u.Name) })
-	at := byName(out)
+	out := append(slices.Grow(had[:0:0], len(had)+len(d.Set)), had...)
+	out = slices.DeleteFunc(out, func(u api.User) bool { return slices.Contains(d.Remove, u.Name) })
+	set, at := byName(d.Set), map[string]int{}
+	for i := range out {
+		if _, isSet := set[out[i].Name]; isSet {
+			at[out[i].Name] = i
+		}
+	}
 	for _, u := range d.Set {
 		if i, ok := at[u.Name]; ok {
 			out[i] = u

@@ -19,7 +19,8 @@ const homesMax = 10_000
 func leftAfter(old *model.Reservation, spec api.Spec) map[string]api.Identity {
 	left := map[string]api.Identity{}
 	maps.Copy(left, old.Left)
-	for _, u := range old.Spec.Users {
+	differing, _ := DifferingAccounts(old.Spec.Users, spec.Users)
+	for _, u := range differing {
 		if u.Person != (api.Identity{}) {
 			left[u.Name] = u.Person
 		}
@@ -133,7 +134,7 @@ func (t *tx) copyHomes(v, original *model.DataVolume) {
 // Reservations that ended before the volume kept records count as long as the state has them.
 func (r reader) Homes(d model.DataVolume) []api.Home {
 	homes, live := r.homesLeftOn(&d)
-	for _, res := range live {
+	for _, res := range withoutRepeatedAccounts(live) {
 		homes = withHomesOf(homes, res)
 	}
 	return homes
@@ -143,7 +144,7 @@ func (r reader) Homes(d model.DataVolume) []api.Home {
 // homes there. The caller may change the homes.
 func (r reader) homesLeftOn(d *model.DataVolume) (homes []api.Home, live []*model.Reservation) {
 	var ended []*model.Reservation
-	for res := range scan(r, tabReservations, "id", "") {
+	for res := range scan(r, tabReservations, "mounting", key(d.Project)) {
 		switch {
 		case !res.HasHomesOn(d) || res.Created.Before(d.Created) && d.ID != homeDiskID(res.ID):
 		case res.Live():
@@ -154,7 +155,7 @@ func (r reader) homesLeftOn(d *model.DataVolume) (homes []api.Home, live []*mode
 	}
 	slices.SortStableFunc(ended, func(a, b *model.Reservation) int { return a.Closed.Compare(b.Closed) })
 	members := map[string]string{} // the records of release 0.5 lack them
-	for _, res := range ended {
+	for _, res := range withoutRepeatedAccounts(ended) {
 		if !d.HomesKnown {
 			homes = withHomesOf(homes, res)
 		}

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"iter"
 	"slices"
 
 	"vcn/api"
@@ -110,17 +111,33 @@ func (r reader) CourseAccounts(course string) map[string]*CourseAccount {
 	for l := range scan[model.Link](r, tabLinks, "id", key(course)) {
 		links[l.Account] = l
 	}
-	for _, date := range r.withAccounts(course) {
-		for _, u := range date.Spec.Users {
+	for users, dates := range r.accountLists(course) {
+		for _, u := range users {
 			switch a, l := out[u.Name], links[u.Name]; {
 			case a == nil && (l == nil || l.Holder == HolderOf(u)):
-				out[u.Name] = &CourseAccount{User: u, Dates: 1, Link: l}
+				out[u.Name] = &CourseAccount{User: u, Dates: dates, Link: l}
 			case a != nil && HolderOf(a.User) == HolderOf(u):
-				a.Dates++
+				a.Dates += dates
 			}
 		}
 	}
 	return out
+}
+
+// accountLists yields the accounts of the reservations that withAccounts returns. It yields a list once for
+// consecutive reservations that have it, with their number.
+func (r reader) accountLists(course string) iter.Seq2[[]api.User, int] {
+	return func(yield func([]api.User, int) bool) {
+		for dates := r.withAccounts(course); len(dates) > 0; {
+			users, n := dates[0].Spec.Users, 1
+			for n < len(dates) && SameAccounts(users, dates[n].Spec.Users) {
+				n++
+			}
+			if dates = dates[n:]; !yield(users, n) {
+				return
+			}
+		}
+	}
 }
 
 // reconcileLinks removes the links whose accounts have left the last date of their course by the writes
@@ -156,17 +173,21 @@ func (r reader) hasLinks(course string) bool {
 // orphanedLinks returns the links of a course whose accounts no date has.
 func (r reader) orphanedLinks(course string) []*model.Link {
 	links := all(scan[model.Link](r, tabLinks, "id", key(course)))
-	for _, date := range r.withAccounts(course) {
-		if len(links) == 0 {
-			break
-		}
-		has := make(map[model.Holder]bool, len(date.Spec.Users))
-		for _, u := range date.Spec.Users {
-			has[HolderOf(u)] = true
-		}
-		links = slices.DeleteFunc(links, func(l *model.Link) bool { return has[l.Holder] })
+	orphaned := make(map[string]*model.Link, len(links))
+	for _, l := range links {
+		orphaned[l.Account] = l
 	}
-	return links
+	for users := range r.accountLists(course) {
+		for i := range users {
+			if l := orphaned[users[i].Name]; l != nil && l.Holder == HolderOf(users[i]) {
+				delete(orphaned, l.Account)
+			}
+		}
+		if len(orphaned) == 0 {
+			return nil
+		}
+	}
+	return slices.DeleteFunc(links, func(l *model.Link) bool { return orphaned[l.Account] == nil })
 }
 
 func (v *View) checkLinks() error {

@@ -72,6 +72,9 @@ func equalLists[T any](a, b []T, equal func(x, y *T) bool) bool {
 	if len(a) != len(b) || (a == nil) != (b == nil) {
 		return false
 	}
+	if len(a) > 0 && &a[0] == &b[0] {
+		return true
+	}
 	for i := range a {
 		if !equal(&a[i], &b[i]) {
 			return false
@@ -97,6 +100,26 @@ func equalUsers(a, b *model.User) bool {
 func equalCodes(a, b *model.Code) bool {
 	sameAccount := a.Account == b.Account && a.Person == b.Person && a.Admin == b.Admin
 	return sameAccount && bytes.Equal(a.Hash, b.Hash)
+}
+
+// withoutRepeatedAccounts removes each reservation that has the same accounts as the one before it. It changes the slice.
+func withoutRepeatedAccounts(rows []*model.Reservation) []*model.Reservation {
+	return slices.CompactFunc(rows, func(a, b *model.Reservation) bool { return accountSetOf(a).equal(accountSetOf(b)) })
+}
+
+// SameAccounts reports whether two lists of accounts are equal. It takes constant time if they share their memory.
+func SameAccounts(a, b []api.User) bool { return equalLists(a, b, equalRequestedUsers) }
+
+// DifferingAccounts returns two lists without the accounts with which both begin, and those with which both end. What
+// is left of a large course after a change is usually a few accounts.
+func DifferingAccounts(a, b []api.User) (restOfA, restOfB []api.User) {
+	for len(a) > 0 && len(b) > 0 && equalRequestedUsers(&a[0], &b[0]) {
+		a, b = a[1:], b[1:]
+	}
+	for len(a) > 0 && len(b) > 0 && equalRequestedUsers(&a[len(a)-1], &b[len(b)-1]) {
+		a, b = a[:len(a)-1], b[:len(b)-1]
+	}
+	return a, b
 }
 
 // findEqualAccounts returns the first of the candidates that has the same accounts as r, or nil.

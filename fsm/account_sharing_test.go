@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
+	"unicode"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -153,5 +155,22 @@ func TestOccurrenceThatWasProvisionedKeepsItsAccounts(t *testing.T) {
 	w.work(6, abc...)
 	if r := w.state("r1", api.StateCancelled); r.Trimmed || !r.HasAccount("carla") {
 		t.Errorf("it has become %+v", r)
+	}
+}
+
+func TestDifferingAccountsLeavesOutEqualEnds(t *testing.T) {
+	users := func(names string) []api.User {
+		out := []api.User{}
+		for _, name := range names {
+			out = append(out, api.User{Name: strings.ToLower(string(name)), Admin: unicode.IsUpper(name)})
+		}
+		return out
+	}
+	for _, c := range [][4]string{
+		{"abc", "abc", "", ""}, {"abc", "abcd", "", "d"}, {"abc", "ac", "b", ""}, {"abc", "aBc", "b", "B"}, {"abcd", "bc", "abcd", "bc"}, {"", "a", "", "a"},
+	} {
+		if a, b := DifferingAccounts(users(c[0]), users(c[1])); !cmp.Equal(a, users(c[2])) || !cmp.Equal(b, users(c[3])) {
+			t.Errorf("%q and %q differ in %v and %v, want %q and %q", c[0], c[1], a, b, c[2], c[3])
+		}
 	}
 }

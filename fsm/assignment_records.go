@@ -43,8 +43,7 @@ func (w *work) oldDisksElsewhere(clusters []*model.Reservation) (disks []model.D
 		return nil
 	}
 	for d := range scan(w.reader, tabDataVolumes, "deleted", "") {
-		isOurs := slices.ContainsFunc(clusters, d.LastUsedBy)
-		if d.IsOldDisk() && isOurs && !d.Location().On(w.self) {
+		if d.IsOldDisk() && slices.ContainsFunc(clusters, d.LastUsedBy) && !d.Location().On(w.self) {
 			disks = append(disks, *d)
 		}
 	}

@@ -103,11 +103,12 @@ func (v *View) SiteSchedule(project, kind string) model.Schedule {
 // WithoutSecondCopy returns the data volumes and homes that would be lost with one host: their store keeps one copy, and
 // they have no recent backup. It leaves out snapshots, blank volumes, and those that are lost already.
 func (v *View) WithoutSecondCopy(now time.Time) []model.DataVolume {
-	return slices.DeleteFunc(v.DataRecords(), func(d model.DataVolume) bool {
+	sole := slices.DeleteFunc(all(scan(v.reader, tabDataVolumes, "id", "")), func(d *model.DataVolume) bool {
 		if !d.Present() || !d.Made || d.Unused || d.IsSnapshot() {
 			return true
 		}
 		store, _ := v.Host(d.Location().Server())
-		return store.DiskCopies() > 1 || d.HasRecentBackup(now) || v.DataLost(d) != ""
+		return store.DiskCopies() > 1 || d.HasRecentBackup(now) || v.dataLost(d) != ""
 	})
+	return list(slices.Values(sole))
 }

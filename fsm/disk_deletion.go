@@ -35,6 +35,13 @@ func dataVolumeByDeletion(v *model.DataVolume) string {
 	return key(v.Deleted.At, v.ID)
 }
 
+func dataVolumeByProjectAndDeletion(v *model.DataVolume) string {
+	if !v.Recoverable() {
+		return ""
+	}
+	return key(v.Project, v.Deleted.At, v.ID)
+}
+
 func dataVolumeIfGoing(v *model.DataVolume) string {
 	if !v.Recoverable() || !v.Overdue {
 		return ""
@@ -43,13 +50,11 @@ func dataVolumeIfGoing(v *model.DataVolume) string {
 }
 
 // DeletedVolumes returns the volumes of a project that can be taken back, the oldest deletion first; with "" those of all.
-func (r reader) DeletedVolumes(project string) (out []model.DataVolume) {
-	for d := range scan[model.DataVolume](r, tabDataVolumes, "deleted", "") {
-		if project == "" || d.Project == project {
-			out = append(out, *d)
-		}
+func (r reader) DeletedVolumes(project string) []model.DataVolume {
+	if project == "" {
+		return list(scan(r, tabDataVolumes, "deleted", ""))
 	}
-	return out
+	return list(scan(r, tabDataVolumes, "deletedOf", key(project)))
 }
 
 // HasDeleted reports whether there is any such volume.

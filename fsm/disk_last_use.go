@@ -167,6 +167,12 @@ func (v *View) FilesOf(d *model.DataVolume, person string) (model.VolumeMember, 
 	return m, true
 }
 
+// HasFiles reports whether a member may open a volume. It is cheaper than FilesOf, which also finds the account.
+func (v *View) HasFiles(d *model.DataVolume, person string) bool {
+	_, ok := v.filesOf(d, person, v.rules())
+	return ok
+}
+
 // filesOf is FilesOf with only the account that the record has. Whoever has a home directory on the volume may open it.
 // Its owners, and those who had an account in its clusters, may open it as long as they may mount it.
 func (r reader) filesOf(d *model.DataVolume, person string, rules ruleSet) (model.VolumeMember, bool) {

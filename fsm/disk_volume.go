@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -42,7 +43,10 @@ var _ = registerTable(tabDataVolumes, schema[model.DataVolume]{
 		{"origin", dataVolumeByOrigin},
 		{"spare", dataVolumeIfSpare},
 		{"deleted", dataVolumeByDeletion},
+		{"deletedOf", dataVolumeByProjectAndDeletion},
 		{"going", dataVolumeIfGoing},
+		{"removing", dataVolumeIfRemoving},
+		{"bookedUntil", dataVolumeByBookedUntil},
 		{"replaces", dataVolumeByReplaced},
 	},
 	books:  dataVolumeBookings,
@@ -97,6 +101,22 @@ func dataVolumeByReservation(v *model.DataVolume) string {
 	return key(v.Reservation, v.ID)
 }
 
+// dataVolumeIfRemoving indexes the volumes that their hosts have yet to remove.
+func dataVolumeIfRemoving(v *model.DataVolume) string {
+	if v.GoneIndex == 0 || v.Deleted != nil || v.Replaces != "" {
+		return ""
+	}
+	return key(v.ID)
+}
+
+// dataVolumeByBookedUntil indexes the volumes that have a booking, by its end.
+func dataVolumeByBookedUntil(v *model.DataVolume) string {
+	if !v.BooksCapacity() {
+		return ""
+	}
+	return key(later(v.BookedUntil(), time.Unix(0, 0)), v.ID) // keys cannot order earlier times
+}
+
 // dataVolumeBookings returns what a data volume holds of its hosts.
 func dataVolumeBookings(v *model.DataVolume) (out []*Booking) {
 	if !v.BooksCapacity() {
@@ -110,6 +130,32 @@ func dataVolumeBookings(v *model.DataVolume) (out []*Booking) {
 
 func (r reader) dataVolume(project, name string) (*model.DataVolume, bool) {
 	return first[model.DataVolume](r, tabDataVolumes, "name", key(project, name))
+}
+
+// DataVolumes returns the data volumes of a project by name; with "" those of all projects. Volumes
+// that are being deleted come last, by id.
+func (v *View) DataVolumes(project string) []model.DataVolume {
+	return list(v.EachDataVolume(project))
+}
+
+// EachDataVolume yields what DataVolumes returns, without copying the rows. They must not be changed.
+func (v *View) EachDataVolume(project string) iter.Seq[*model.DataVolume] {
+	prefix := ""
+	if project != "" {
+		prefix = key(project)
+	}
+	return func(yield func(*model.DataVolume) bool) {
+		for d := range scan(v.reader, tabDataVolumes, "name", prefix) {
+			if !yield(d) {
+				return
+			}
+		}
+		for d := range scan(v.reader, tabDataVolumes, "removing", "") {
+			if (project == "" || project == d.Project) && !yield(d) {
+				return
+			}
+		}
+	}
 }
 
 // putData writes a changed copy of a data volume.
@@ -152,13 +198,21 @@ func (t *tx) dataEvent(v *model.DataVolume, e event.Event) {
 	t.emitAbout(model.Event{Project: v.Project, Reservation: about, Host: v.Location().Server(), Volume: v.ForEvent()}, e)
 }
 
-// usersOf returns the reservations that name a data volume, by when their hosts are held. It reads all live
-// reservations of the project. For many volumes, use View.VolumeUsers.
+// usersOf returns the reservations that name a data volume, by when their hosts are held. It reads all
+// reservations of the project that mount any volume. For many volumes, use View.VolumeUsers.
 func (r reader) usersOf(v *model.DataVolume) []*model.Reservation {
-	return usersAmong(scan[model.Reservation](r, tabReservations, "name", key(v.Project)), v)
+	return usersAmong(scan(r, tabReservations, "mounting", key(v.Project)), v)
 }
 
-// usersAmong returns those of some reservations that name a data volume, by when their hosts are held.
+// reservationIfMounting indexes the reservations that mount data volumes, also those that are over, by project and id.
+func reservationIfMounting(r *model.Reservation) string {
+	if len(r.Mounts()) == 0 {
+		return ""
+	}
+	return key(r.Project, r.ID)
+}
+
+// usersAmong returns those of some reservations that name a data volume, by when their hosts are held and then by name.
 func usersAmong(all iter.Seq[*model.Reservation], v *model.DataVolume) []*model.Reservation {
 	if !v.Present() {
 		return nil
@@ -169,11 +223,13 @@ func usersAmong(all iter.Seq[*model.Reservation], v *model.DataVolume) []*model.
 			out = append(out, o)
 		}
 	}
-	slices.SortStableFunc(out, func(a, b *model.Reservation) int { return a.Provision.Compare(b.Provision) })
+	slices.SortFunc(out, func(a, b *model.Reservation) int {
+		return cmp.Or(a.Provision.Compare(b.Provision), cmp.Compare(a.Name, b.Name))
+	})
 	return out
 }
 
-// VolumeUsers has the live reservations of one project, by the names of the data volumes that they mount.
+// VolumeUsers has the reservations of one project, by the names of the data volumes that they mount.
 type VolumeUsers struct {
 	byName map[string][]*model.Reservation
 }
@@ -181,7 +237,7 @@ type VolumeUsers struct {
 // VolumeUsers reads the reservations of a project once, for questions about many of its volumes.
 func (v *View) VolumeUsers(project string) *VolumeUsers {
 	byName := map[string][]*model.Reservation{}
-	for r := range scan[model.Reservation](v.reader, tabReservations, "name", key(project)) {
+	for r := range scan(v.reader, tabReservations, "mounting", key(project)) {
 		for _, m := range r.Mounts() {
 			if users := byName[m.Name]; len(users) == 0 || users[len(users)-1] != r { // it may mount a volume twice
 				byName[m.Name] = append(users, r)

@@ -82,10 +82,25 @@ func (p *purse) pays(row sharer) bool {
 
 // booked returns what the purse's rows hold over time.
 func (p *purse) booked() *model.Share {
-	if p.future == nil {
+	switch {
+	case p.future != nil:
+	case p.followsProjectLine():
+		line := p.line(projectHolder(p.project))
+		for hold := range scan(p.reader, tabHolds, "name", key(p.project)) {
+			line = line.Minus(hold.Share().Line)
+		}
+		p.future = &model.Share{Line: line}
+	default:
 		p.future = new(p.sumRows(p.project, p.pays))
 	}
 	return p.future
+}
+
+// followsProjectLine reports whether the purse can read the line that the state keeps for its project's quota, instead
+// of summing all rows. That line also has the project's holds, and has no devices.
+func (p *purse) followsProjectLine() bool {
+	_, hasLine := p.limited(p.project)
+	return hasLine && p.owner == "" && !slices.ContainsFunc(p.budgets, func(b api.Budget) bool { return b.Pool() != "" })
 }
 
 // used returns what the ledger has charged in a period of a budget.

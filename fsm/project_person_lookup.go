@@ -154,8 +154,13 @@ func (r reader) BookedWhere(matches func(*model.Reservation) bool) (booked []Boo
 }
 
 // OwnHomes returns the data volumes that are a person's homes, by project and name.
-func (v *View) OwnHomes(person string) []model.DataVolume {
-	return slices.DeleteFunc(v.DataVolumes(""), func(d model.DataVolume) bool { return d.Person != person || !d.Named() })
+func (v *View) OwnHomes(person string) (homes []model.DataVolume) {
+	for d := range scan(v.reader, tabDataVolumes, "name", "") {
+		if d.Person == person {
+			homes = append(homes, *d)
+		}
+	}
+	return homes
 }
 
 // HoldsHomes reports whether a volume is a person's home, or has the home directories of some accounts. A snapshot is neither.

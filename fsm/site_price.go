@@ -64,7 +64,9 @@ func (b Bill) Add(l api.PriceList, pool string, s Sum) {
 		return
 	}
 	for _, name := range []string{api.BudgetCores, api.BudgetMemory, api.BudgetStorage, api.BudgetClusters} {
-		total.Add(total, l.Amount(name, s.Of(budgetResources[name])))
+		if l.Rate(name) != "0" {
+			total.Add(total, l.Amount(name, s.Of(budgetResources[name])))
+		}
 	}
 }
 

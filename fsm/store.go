@@ -187,6 +187,7 @@ var _ = registerTable(tabReservations, schema[model.Reservation]{
 		{"open", reservationIfOpen},
 		{"runFinished", reservationIfRunFinished},
 		{"cancellation", reservationIfCancellation},
+		{"mounting", reservationIfMounting},
 	},
 	books:  bookingsOf,
 	checks: []func(*View) error{(*View).checkStates, (*View).checkPromises, (*View).checkCodes},

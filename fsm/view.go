@@ -38,8 +38,9 @@ func get[T any](r reader, tab table[T], k string) (T, bool) {
 }
 
 func list[T any](seq func(func(*T) bool)) []T {
-	var out []T
-	for row := range seq {
+	rows := all(seq) // rows are large, so they are copied only once their number is known
+	out := slices.Grow([]T(nil), len(rows))
+	for _, row := range rows {
 		out = append(out, *row)
 	}
 	return out
@@ -184,22 +185,6 @@ func (v *View) Volume(id string) (model.Volume, bool) {
 	return get[model.Volume](v.reader, tabVolumes, key(id))
 }
 
-// DataVolumes returns the data volumes of a project by name; with "" those of all projects. Volumes
-// that are being deleted come last, by id.
-func (v *View) DataVolumes(project string) []model.DataVolume {
-	prefix := ""
-	if project != "" {
-		prefix = key(project)
-	}
-	out := list(scan[model.DataVolume](v.reader, tabDataVolumes, "name", prefix))
-	for d := range scan[model.DataVolume](v.reader, tabDataVolumes, "id", "") {
-		if d.GoneIndex != 0 && d.Deleted == nil && d.Replaces == "" && (project == "" || project == d.Project) {
-			out = append(out, *d)
-		}
-	}
-	return out
-}
-
 // DataVolume returns one by id.
 func (v *View) DataVolume(id string) (model.DataVolume, bool) {
 	return get[model.DataVolume](v.reader, tabDataVolumes, key(id))
@@ -309,10 +294,11 @@ func (v *View) Overruns() []Booking {
 			}
 		}
 	}
-	for d := range scan[model.DataVolume](v.reader, tabDataVolumes, "id", "") {
-		if !d.BookedUntil().After(v.st.Clock) {
-			out = append(out, v.BookingsOf(d.ID)...)
+	for d := range scan(v.reader, tabDataVolumes, "bookedUntil", "") {
+		if d.BookedUntil().After(v.st.Clock) {
+			break
 		}
+		out = append(out, v.BookingsOf(d.ID)...)
 	}
 	return out
 }

@@ -52,7 +52,7 @@ func Reminders(v *fsm.View, from, to time.Time) (out []model.Event) {
 		}
 	}
 	out = append(out, p.furtherOutages(v)...)
-	for _, d := range v.DataVolumes("") {
+	for d := range v.EachDataVolume("") {
 		if at, due := p.warning(d.Created, d.Expires, month); due && d.GoneIndex == 0 {
 			subject := model.Event{Time: at, Project: d.Project, Reservation: d.Reservation, Volume: d.ForEvent()}
 			out = append(out, subject.With(event.VolumeExpiryReminder{Volume: d.Name, Expires: d.Expires}))

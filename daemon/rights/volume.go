@@ -17,7 +17,7 @@ func OnVolume(v *fsm.View, who caller.Caller, d *model.DataVolume) api.VolumeRig
 	may.Mount = who.May(caller.MountVolume, d.Project) && v.MayMount(who, d)
 	may.Enlarge = may.Change || who.May(caller.EnlargeHome, caller.Site) && v.HoldsHomes(d)
 	if who.Person != "" && who.May(caller.Book, d.Project) {
-		_, may.Open = v.FilesOf(d, who.Person)
+		may.Open = v.HasFiles(d, who.Person)
 	}
 	return may
 }

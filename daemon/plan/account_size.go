@@ -3,9 +3,11 @@ package plan
 import (
 	"encoding/json"
 	"fmt"
+	"sync/atomic"
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/fsm"
 )
 
 const (
@@ -23,9 +25,31 @@ func accountBytes(users []api.User) int {
 	return len(text)
 }
 
+// accountMeter is accountBytes that remembers its last list, because a change of a series measures the same one for each date.
+type accountMeter struct {
+	last atomic.Pointer[measuredAccounts]
+}
+
+type measuredAccounts struct {
+	users []api.User
+	bytes int
+}
+
+func (m *accountMeter) bytes(users []api.User) int {
+	last := m.last.Load()
+	if last == nil || !fsm.SameAccounts(last.users, users) {
+		last = &measuredAccounts{users, accountBytes(users)}
+		m.last.Store(last)
+	}
+	return last.bytes
+}
+
 // accountsFit refuses accounts that are too large for so many dates.
 func accountsFit(users []api.User, dates int) error {
-	size := accountBytes(users)
+	return accountsOfSizeFit(users, accountBytes(users), dates)
+}
+
+func accountsOfSizeFit(users []api.User, size, dates int) error {
 	wrong := api.FieldError{Field: "users", Value: wording.Count(len(users), "account")}
 	switch {
 	case size > accountBytesMax:
@@ -43,17 +67,20 @@ func accountsFit(users []api.User, dates int) error {
 // accountsFit does the same for a change. Access can always be taken away.
 func (w *changePlan) accountsFit() error {
 	had, users := w.r.Spec.Users, w.cmd.Spec.Users
-	if len(w.ch.Users) == 0 || len(users) <= len(had) && accountBytes(users) <= accountBytes(had) {
+	if len(w.ch.Users) == 0 {
+		return nil
+	}
+	if before, after := fsm.DifferingAccounts(had, users); len(after) <= len(before) && accountBytes(after) <= accountBytes(before) {
 		return nil
 	}
 	dates := 1
 	if s, ok := w.v.Series(w.r.Series); ok && s.Spec.Slot.Repeat != "" {
 		dates = 0
-		for _, r := range w.v.OfSeries(s.ID) {
+		for _, r := range w.v.Course(s.ID).Dates {
 			if r.Live() {
 				dates++
 			}
 		}
 	}
-	return accountsFit(users, dates)
+	return accountsOfSizeFit(users, w.accountSizes.bytes(users), dates)
 }

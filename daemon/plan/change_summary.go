@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/plaintext"
 )
@@ -41,6 +42,7 @@ func publicReceivers(n *api.Notify) string {
 
 // accountSummary lists the accounts that are added or removed, that get or lose sudo, and whose keys change.
 func accountSummary(before, after []api.User) (out []model.FieldChange) {
+	before, after = fsm.DifferingAccounts(before, after)
 	gone := map[string]api.User{}
 	for _, u := range before {
 		gone[u.Name] = u

@@ -44,7 +44,7 @@ func Subjects(v *fsm.View, backups []api.Backup, ref string) (out []Subject) {
 		if b.Time.Before(v.ProjectSince(b.Project).Truncate(time.Second)) && b.Volume == ref {
 			continue // a name means nothing of an earlier project
 		}
-		if !slices.ContainsFunc(records, func(d model.DataVolume) bool { return isEarlyBackup(v, b, &d) }) {
+		if b.VolumeID != "" || !slices.ContainsFunc(records, func(d model.DataVolume) bool { return isEarlyBackup(v, b, &d) }) {
 			add(Subject{cmp.Or(b.VolumeID, b.ID), b.Volume, b.Project})
 		}
 	}

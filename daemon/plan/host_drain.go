@@ -19,6 +19,12 @@ const migrationsMax = 2
 
 // DrainOf returns what is on a host, and what a drain does to it.
 func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
+	drain, _ := p.drainOf(h, now)
+	return drain
+}
+
+// drainOf is DrainOf. It also returns the disks that cannot move.
+func (p *Planner) drainOf(h model.Host, now time.Time) (api.Drain, []fsm.DiskMove) {
 	v, inv := p.snapshot()
 	disks, stuck := disksOn(v, inv, &h, now)
 	out := api.Drain{Host: h.Name, State: api.DrainNone, Nodes: []api.DrainNode{}, Disks: disks}
@@ -63,7 +69,7 @@ func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
 		}
 		out.Nodes = append(out.Nodes, d)
 	}
-	return out
+	return out, stuck
 }
 
 // leavesAfterDisks reports whether a node can leave its host once the disks there have moved.

@@ -157,9 +157,9 @@ func drainingForReboot(h model.Host) model.Host {
 
 // usesOf returns what the reboot of a host would do now to each node that uses it.
 func (p *Planner) usesOf(h model.Host, now time.Time) (uses []hostUse) {
-	v, inv := p.snapshot()
-	_, stuck := disksOn(v, inv, &h, now)
-	fates := p.fatesOn(h, now)
+	v := p.state.View()
+	drain, stuck := p.drainOf(h, now)
+	fates := fatesIn(drain)
 	for r, n := range v.NodesUsing(h.ID) {
 		use := hostUse{cluster: refOf(r), until: latest(cmp.Or(n.Until, r.End.Add(r.Grace)), now).Add(model.Turnaround)}
 		node, fate := n.Name+" of "+use.cluster, fates[nodeRef{use.cluster, n.Name}]
@@ -187,10 +187,10 @@ func (p *Planner) usesOf(h model.Host, now time.Time) (uses []hostUse) {
 	return uses
 }
 
-// fatesOn returns what a drain does to each node of a host, by the cluster's PROJECT/NAME.
-func (p *Planner) fatesOn(h model.Host, now time.Time) map[nodeRef]api.DrainNode {
+// fatesIn returns what a drain does to each node of a host, by the cluster's PROJECT/NAME.
+func fatesIn(drain api.Drain) map[nodeRef]api.DrainNode {
 	fates := map[nodeRef]api.DrainNode{}
-	for _, n := range p.DrainOf(h, now).Nodes {
+	for _, n := range drain.Nodes {
 		fates[nodeRef{n.Cluster, n.Node}] = n
 	}
 	return fates

@@ -107,7 +107,7 @@ type Stranded struct {
 // StrandedOn returns such nodes once no migration from the host is under way.
 func (p *Planner) StrandedOn(h model.Host, now time.Time) (out []Stranded) {
 	v, _ := p.snapshot()
-	fates := p.fatesOn(h, now)
+	fates := fatesIn(p.DrainOf(h, now))
 	for r, n := range nodesOn(v, h.ID) {
 		if n.Migration != nil || v.AwaitsDestination(n) {
 			return nil
@@ -126,7 +126,7 @@ func (p *Planner) StrandedOn(h model.Host, now time.Time) (out []Stranded) {
 func (p *Planner) StayingOn(h model.Host, now time.Time) (out []model.NodeName) {
 	v, _ := p.snapshot()
 	h.KeepCordonsOf(&model.Host{})
-	fates := p.fatesOn(h, now)
+	fates := fatesIn(p.DrainOf(h, now))
 	for r, n := range nodesOn(v, h.ID) {
 		hasNoRoom := lacksRoom(v, n, fates[nodeRef{refOf(r), n.Name}])
 		announced := h.RebootState().UnderWay() && slices.Contains(h.Reboot.Announced, r.NameOf(n))

@@ -39,6 +39,8 @@ type Planner struct {
 	packages   Packages
 	installed  func(context.Context, rolls.Recipe) (int64, error)
 
+	accountSizes accountMeter
+
 	mu   sync.Mutex // of the fields below
 	inv  inventory
 	lead leads

@@ -121,18 +121,18 @@ func (g *givingWay) vacate(v *fsm.View, inv *placement.Inventory, h *model.Host,
 		}
 	}
 	slices.SortFunc(leaving, byRank)
-	seated := seating{base: inv.Clone(), seats: map[*movable][]calendar.Booking{}}
-	for _, p := range leaving {
-		p.load(v)
-		seated.seats[p] = p.held
-	}
-	seated.base.Remove(heldBy(leaving)...)
+	// A host may have hundreds of promises that overlap. A seating would add all others anew for each of them.
+	seated := inv.Clone()
 	var m relocations
 	for _, p := range leaving {
-		if plan, err := planNear(seated.around(p), unpinnedFrom(p.request, h.ID)); err == nil {
-			seated.seats[p] = plan.Bookings(p.request)
-			m = append(m, relocation{promise: p, plan: plan, booked: seated.seats[p]})
+		p.load(v)
+		seated.Remove(p.held...)
+		booked := p.held
+		if plan, err := planNear(seated, unpinnedFrom(p.request, h.ID)); err == nil {
+			booked = plan.Bookings(p.request)
+			m = append(m, relocation{promise: p, plan: plan, booked: booked})
 		}
+		seated.Add(booked...)
 	}
 	g.add(m, inv)
 }

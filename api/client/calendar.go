@@ -2,8 +2,10 @@ package client
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -132,11 +134,36 @@ func (c *Client) Series(ctx context.Context, ref string) (api.Series, error) {
 // id or the name of a date, a day such as 2030-12-02, or [api.FromNow]. It then changes that date and all that follow,
 // also a date that runs, and changes none if one of them refuses. With dryRun it says which dates could be changed.
 func (c *Client) ChangeSeries(ctx context.Context, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error) {
+	return c.changeSeries(ctx, id, from, ch, dryRun, false)
+}
+
+// ChangeSeriesBriefly is [Client.ChangeSeries] with an answer that leaves out the accounts of each date.
+func (c *Client) ChangeSeriesBriefly(ctx context.Context, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error) {
+	return briefly(func(brief bool) (api.SeriesResult, error) { return c.changeSeries(ctx, id, from, ch, dryRun, brief) })
+}
+
+// BriefSeries is [Client.Series] without the accounts of each date.
+func (c *Client) BriefSeries(ctx context.Context, ref string) (api.Series, error) {
+	return briefly(func(brief bool) (api.Series, error) {
+		return get[api.Series](ctx, c, api.PathSeries+"/"+url.PathEscape(ref), given(params{"brief": flag(brief)}))
+	})
+}
+
+// briefly asks for a brief answer. Hosts of release 0.6 refuse that parameter, and are then asked for the whole one.
+func briefly[T any](request func(brief bool) (T, error)) (T, error) {
+	answer, err := request(true)
+	if p, ok := errors.AsType[*api.Problem](err); ok && slices.ContainsFunc(p.Errors, func(e api.FieldError) bool { return e.Field == "brief" }) {
+		return request(false)
+	}
+	return answer, err
+}
+
+func (c *Client) changeSeries(ctx context.Context, id, from string, ch api.Change, dryRun, brief bool) (api.SeriesResult, error) {
 	if IsDryRun(ctx) && !dryRun && from != "" {
 		return api.SeriesResult{}, c.trySeriesChange(ctx, id, from, ch)
 	}
 	k := call{method: http.MethodPatch, path: api.PathSeries + "/" + url.PathEscape(id),
-		query: given(params{"from": from, "dryRun": flag(dryRun)}), body: ch, repeatable: true}
+		query: given(params{"from": from, "dryRun": flag(dryRun), "brief": flag(brief)}), body: ch, repeatable: true}
 	if !dryRun {
 		k.key = NewKey()
 	}

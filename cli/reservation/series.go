@@ -65,13 +65,23 @@ func seriesShowCommand(a *app.App) *cobra.Command {
 		Example: app.Examples("All dates of one", "vcnctl series show course"),
 		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a, app.AnyCluster),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
-			s, err := app.Ask(ctx, a, "the series", func(c *client.Client) (api.Series, error) { return c.Series(ctx, args[0]) })
+			s, err := app.Ask(ctx, a, "the series", func(c *client.Client) (api.Series, error) { return seriesToShow(ctx, a, c, args[0]) })
 			if err != nil {
 				return seriesGone(err)
 			}
 			return a.Print(s, func() { showSeries(a, s) })
 		}),
 	}
+}
+
+// seriesToShow gets a series. It leaves out the accounts if the output has none: a table of dates.
+func seriesToShow(ctx context.Context, a *app.App, c *client.Client, ref string) (api.Series, error) {
+	if a.Flags.Output == app.OutputTable {
+		if s, err := c.BriefSeries(ctx, ref); err != nil || s.Repeat != "" {
+			return s, err
+		}
+	}
+	return c.Series(ctx, ref)
 }
 
 func showSeries(a *app.App, s api.Series) {

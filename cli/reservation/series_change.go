@@ -86,7 +86,11 @@ func changeDates(ctx context.Context, a *app.App, ref, from string, dryRun bool,
 		if err != nil {
 			return api.SeriesResult{}, err
 		}
-		result, err := c.ChangeSeries(ctx, course.ID, from, ch, dryRun)
+		change := c.ChangeSeries
+		if answersSeries := from == "" && !dryRun; answersSeries && a.Flags.Output == app.OutputTable {
+			change = c.ChangeSeriesBriefly
+		}
+		result, err := change(ctx, course.ID, from, ch, dryRun)
 		if err == nil && !dryRun && len(result.Booked) > 0 {
 			err = settleList(ctx, a, c, course.ID, course.Name)
 		}
@@ -115,7 +119,7 @@ func changeDates(ctx context.Context, a *app.App, ref, from string, dryRun bool,
 // seriesAndLastDate returns a series as a course, and its last date that is not over. Each change of the series reaches that date.
 func seriesAndLastDate(ctx context.Context, c *client.Client, ref string) (course api.Course, last api.Reservation, err error) {
 	if course, err = c.Course(ctx, ref); err != nil || course.Current.Series == "" || ref != course.ID && ref != course.Name {
-		s, err := c.Series(ctx, ref) // the name may also be that of a reservation
+		s, err := c.BriefSeries(ctx, ref) // the name may also be that of a reservation
 		if err != nil {
 			return course, last, seriesGone(err)
 		}

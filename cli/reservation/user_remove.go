@@ -99,10 +99,10 @@ func (r userRemoval) removeAccounts(ctx context.Context, c *client.Client) error
 		_, err := c.Change(ctx, r.ref, r.change(), "")
 		return err
 	}
-	s, err := c.Series(ctx, r.ref)
+	s, err := c.BriefSeries(ctx, r.ref)
 	if err != nil {
 		return seriesGone(err)
 	}
-	_, err = c.ChangeSeries(ctx, s.ID, r.from, r.change(), false)
+	_, err = c.ChangeSeriesBriefly(ctx, s.ID, r.from, r.change(), false)
 	return err
 }

@@ -64,6 +64,10 @@ func (c foundCourse) check(v *fsm.View, who caller.Caller) error {
 }
 
 func courseNamed(v *fsm.View, who caller.Caller, in FindIn) (foundCourse, error) {
+	if x, isID := v.Series(in.ID); isID && who.Reaches(x.Project) { // a search by name would read all reservations
+		x, err := ownedSeries.find(v, who, in)
+		return foundCourse{x.ID, x.Project}, err
+	}
 	r, err := ownedReservations.unguarded().find(v, who, in)
 	if err != nil && asProblem(err).Status != http.StatusNotFound {
 		return foundCourse{}, err

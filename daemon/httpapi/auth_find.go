@@ -62,7 +62,7 @@ var (
 			d, ok := v.DataVolume(id)
 			return d, ok && d.Of == "" && d.Deleted == nil && d.Replaces == ""
 		},
-		all:     func(v *fsm.View) iter.Seq[*model.DataVolume] { return pointers(v.DataVolumes("")) },
+		all:     func(v *fsm.View) iter.Seq[*model.DataVolume] { return v.EachDataVolume("") },
 		name:    func(d *model.DataVolume) (string, string) { return d.Project, d.Name },
 		live:    func(_ *fsm.View, d *model.DataVolume) bool { return d.GoneIndex == 0 },
 		missing: "there is no data volume %.100s", whereListed: wording.Listed("volume list"),

@@ -33,3 +33,20 @@ func TestBriefListsCountAccountsAndShowPromisedAddresses(t *testing.T) {
 		t.Errorf("another project sees %+v", others)
 	}
 }
+
+func TestBriefSeriesCountsAccounts(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 3)
+	ctx, c := t.Context(), newClient(t, w, w.token(api.TokenProject, "studio").Secret)
+	must[api.SeriesResult](t)(c.ReserveSeries(ctx, courseSpec("lab", 2, 2), false, client.NewKey()))
+	add := func(name string) api.Change { return api.Change{AddUsers: []api.User{{Name: name, Link: true}}} }
+	changed := must[api.SeriesResult](t)(c.ChangeSeriesBriefly(ctx, "lab", "", add("zoe"), false))
+	for _, r := range slices.Concat(changed.Series.Reservations, must[api.Series](t)(c.BriefSeries(ctx, "lab")).Reservations) {
+		if r.Accounts != 3 || len(r.Spec.Users) != 0 {
+			t.Errorf("%s has %d accounts, and lists %d", r.Name, r.Accounts, len(r.Spec.Users))
+		}
+	}
+	whole := must[api.SeriesResult](t)(c.ChangeSeries(ctx, "lab", "", add("yan"), false))
+	if listed := len(whole.Series.Reservations[1].Spec.Users); listed != 4 {
+		t.Errorf("the whole answer lists %d accounts, want 4", listed)
+	}
+}

@@ -21,7 +21,7 @@ type listReservationsIn struct {
 	BriefIn
 }
 
-// BriefIn asks for a list of reservations without their accounts.
+// BriefIn asks for reservations without their accounts.
 type BriefIn struct {
 	Brief bool `query:"brief" doc:"leave spec.users and removed empty, and count the accounts. Each date of a large course has some hundred KiB of them"`
 }

@@ -57,13 +57,20 @@ type seriesIn struct {
 	ID string `path:"id" maxLength:"100" doc:"id, or name"`
 }
 
-func (s seriesRoutes) getSeries(ctx context.Context, in *seriesIn) (*oneOf[api.Series], error) {
+type getSeriesIn struct {
+	ID string `path:"id" maxLength:"100" doc:"id, or name"`
+	BriefIn
+}
+
+func (s seriesRoutes) getSeries(ctx context.Context, in *getSeriesIn) (*oneOf[api.Series], error) {
 	x, err := ownedSeries.find(s.cfg.State.View(), callerOf(ctx), FindIn{ID: in.ID})
 	if err != nil {
 		return nil, err
 	}
 	v := s.cfg.State.View()
-	return &oneOf[api.Series]{at(v.Index()), s.presenter(v).For(callerOf(ctx)).Series(x)}, nil
+	show := s.presenter(v).For(callerOf(ctx))
+	show.Brief = in.Brief
+	return &oneOf[api.Series]{at(v.Index()), show.Series(x)}, nil
 }
 
 type changeSeriesIn struct {
@@ -71,6 +78,7 @@ type changeSeriesIn struct {
 	Key    string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
 	DryRun bool   `query:"dryRun" doc:"only say what would be changed"`
 	From   string `query:"from" maxLength:"100" doc:"the first date to change: its id or name, a day such as 2030-12-02, or now for all that are not over"`
+	BriefIn
 	BodyIn
 }
 
@@ -95,8 +103,9 @@ func (s seriesRoutes) changeSeries(ctx context.Context, in *changeSeriesIn, ch a
 		return &oneOf[api.SeriesResult]{at(before.Index()), res}, nil
 	}
 	v := s.cfg.State.View()
-	shown := s.presenter(v).For(callerOf(ctx)).Series(x)
-	res.Series = &shown
+	show := s.presenter(v).For(callerOf(ctx))
+	show.Brief = in.Brief
+	res.Series = new(show.Series(x))
 	return &oneOf[api.SeriesResult]{at(v.Index()), res}, nil
 }
 

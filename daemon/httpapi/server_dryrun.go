@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"reflect"
 	"slices"
 	"strconv"
 
@@ -86,10 +87,23 @@ func (s *Server) onCopy(operation string) http.Handler {
 		cfg.Checker = triedChecker{from.Checker}
 	}
 	trial := &Server{cfg: cfg, source: control, sessions: control.People(), only: operation, local: http.NewServeMux(), limits: s.limits, gates: s.gates, life: s.life}
-	trial.api = humago.New(trial.local, apiConfig())
+	config := apiConfig()
+	config.Components.Schemas = withoutBodySchemas{config.Components.Schemas}
+	trial.api = humago.New(trial.local, config)
 	trial.api.UseMiddleware(trial.checkRevision)
 	trial.registerOperations(control)
 	return trial.local
+}
+
+// withoutBodySchemas is the registry of a dry run. Only the OpenAPI document needs the schemas of bodies, and making
+// them would take most of a dry run's time.
+type withoutBodySchemas struct{ huma.Registry }
+
+func (r withoutBodySchemas) Schema(t reflect.Type, allowRef bool, hint string) *huma.Schema {
+	if t.Kind() == reflect.Struct && t.PkgPath() == reflect.TypeFor[api.Spec]().PkgPath() {
+		return &huma.Schema{Type: huma.TypeObject}
+	}
+	return r.Registry.Schema(t, allowRef, hint)
 }
 
 // isOnCopy reports whether the server answers a dry run. No host acts on its state.

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"runtime"
+	"syscall"
 	"testing"
 	"time"
 
@@ -93,4 +94,30 @@ func BenchmarkListAmongBookings(b *testing.B) {
 	b.Run("volumes", func(b *testing.B) { benchmarkGet(b, w, api.PathVolumes) })
 	b.Run("reservations", func(b *testing.B) { benchmarkGet(b, w, api.PathReservations) })
 	b.Run("feed", func(b *testing.B) { benchmarkGet(b, w, api.PathFeed) })
+}
+
+// BenchmarkAddPersonToCourse adds one person to a course of 100 dates and 1 000 people, as vcnctl does.
+func BenchmarkAddPersonToCourse(b *testing.B) {
+	w := newWorld(b, controltest.Options{}, 1)
+	decode[api.SeriesResult](b, w.op("POST", api.PathReservations, courseSpec("course", 100, 1000)), 201)
+	added, size, before := 0, 0, processorTime(b)
+	for b.Loop() {
+		added++
+		change := api.Change{AddUsers: []api.User{{Name: fmt.Sprint("newcomer", added), Keys: []string{controltest.Key}}}}
+		a := w.op("PATCH", api.PathSeries+"/course?brief=true", change)
+		if size = len(a.body); a.status != http.StatusOK {
+			b.Fatalf("status %d: %s", a.status, a.body)
+		}
+	}
+	b.ReportMetric((processorTime(b)-before).Seconds()*1000/float64(added), "cpu-ms/op")
+	b.ReportMetric(float64(size)/1e6, "answer-MB")
+}
+
+// processorTime returns what the process has used so far.
+func processorTime(b *testing.B) time.Duration {
+	var used syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
+		b.Fatal(err)
+	}
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }

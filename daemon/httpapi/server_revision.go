@@ -124,11 +124,15 @@ func revisedSeries(v *fsm.View, who caller.Caller, ctx huma.Context) revised {
 	if err != nil || !who.MayDo(caller.Change, fsm.SeriesOwnership(&x)) {
 		return revised{}
 	}
-	dates, specs := v.OfSeries(x.ID), map[string]api.Spec{}
-	for _, r := range dates {
+	dates, specs, accounts := v.OfSeries(x.ID), map[string]api.Spec{}, map[string][]api.User{}
+	for i, r := range dates {
+		if i == 0 || !fsm.SameAccounts(r.Spec.Users, dates[i-1].Spec.Users) { // a date without an entry has those of the one before
+			accounts[r.ID] = r.Spec.Users
+		}
+		r.Spec.Users = nil
 		specs[r.ID] = r.Spec
 	}
-	out := revisionOf("course "+x.ID, specs)
+	out := revisionOf("course "+x.ID, specs, accounts)
 	out.repeated = slices.ContainsFunc(dates, func(r model.Reservation) bool {
 		_, _, ok := v.KeyOf(x.Project, ctx.Header(api.HeaderIdempotencyKey)+"/"+r.ID) // as Control.askDates keys a date
 		return ok

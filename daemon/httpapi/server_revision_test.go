@@ -30,3 +30,17 @@ func TestOneOfManyChangesOfARevisionIsMade(t *testing.T) {
 		t.Errorf("%d changes were made", made.Load())
 	}
 }
+
+func TestRevisionOfASeriesFollowsTheAccountsOfEachDate(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	series := decode[api.SeriesResult](t, w.op("POST", api.PathReservations, courseSpec("lab", 3, 2)), 201).Series
+	revision := func() string { return w.op("GET", api.PathSeries+"/lab", nil).header.Get(api.HeaderRevision) }
+	seen := map[string]bool{revision(): true}
+	for _, date := range series.Reservations {
+		decode[api.Reservation](t, w.op("PATCH", api.PathReservations+"/"+date.ID, api.Change{AddUsers: []api.User{{Name: "zoe", Link: true}}}), 200)
+		if seen[revision()] {
+			t.Errorf("a new account on %s has not changed the revision", date.Name)
+		}
+		seen[revision()] = true
+	}
+}

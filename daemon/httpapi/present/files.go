@@ -35,16 +35,16 @@ func (pr *Presenter) OwnFiles(person string) []api.OwnFiles {
 	var homes, others []api.OwnFiles
 	access := pr.v.FileAccessOf(person)
 	for _, role := range pr.v.RolesOf(person) {
-		for _, d := range pr.v.DataVolumes(role.Project) {
-			isOpen := access != nil && access.Names(&d)
+		for d := range pr.v.EachDataVolume(role.Project) {
+			isOpen := access != nil && access.Names(d)
 			if !d.Named() || d.IsSnapshot() && !isOpen {
 				continue
 			}
-			files, ok := pr.v.FilesOf(&d, person)
+			files, ok := pr.v.FilesOf(d, person)
 			if !ok {
 				continue
 			}
-			own := api.OwnFiles{Volume: pr.Volume(d), Account: files.Account}
+			own := api.OwnFiles{Volume: pr.Volume(*d), Account: files.Account}
 			if isOpen {
 				own.Access = access.ID
 			}

@@ -57,7 +57,9 @@ func unknownPools(v *fsm.View, d api.ProjectDetail) []string {
 
 // withoutHosts returns those of some pools that no host has.
 func withoutHosts(v *fsm.View, named map[string]int) []string {
-	delete(named, "")
+	if delete(named, ""); len(named) == 0 {
+		return nil
+	}
 	for _, h := range v.Hosts() {
 		for _, device := range h.Devices {
 			delete(named, device.Pool)

@@ -98,7 +98,8 @@ func (d *difference) compare(path, field string, a, b reflect.Value) {
 		before, after := texts(field, a), texts(field, b)
 		d.add(path, joined(before, after), joined(after, before))
 	default:
-		before, after := elements(a), elements(b)
+		skipped := equalEnds(a, b)
+		before, after := elements(a, skipped), elements(b, skipped)
 		all := maps.Clone(before)
 		maps.Copy(all, after)
 		for _, k := range slices.Sorted(maps.Keys(all)) {
@@ -211,21 +212,58 @@ func joined(list, other []string) string {
 	return strings.Join(append(own, "…"), ", ")
 }
 
-// elements returns the elements of a map by key, and those of a list by name or else by position.
-func elements(v reflect.Value) map[string]reflect.Value {
+// ends counts elements at the beginning and at the end of a list.
+type ends struct{ first, last int }
+
+// equalEnds returns the elements with which two lists both begin, and the named ones with which both end. Of a thousand
+// accounts, that is usually all but one. Maps have none.
+func equalEnds(a, b reflect.Value) (e ends) {
+	if a.Kind() != reflect.Slice || b.Kind() != reflect.Slice {
+		return e
+	}
+	equal := func(i, k int) bool {
+		return reflect.DeepEqual(a.Index(i).Addr().Interface(), b.Index(k).Addr().Interface())
+	}
+	shorter := min(a.Len(), b.Len())
+	for e.first < shorter && equal(e.first, e.first) {
+		e.first++
+	}
+	for e.first+e.last < shorter {
+		if i := a.Len() - 1 - e.last; !equal(i, b.Len()-1-e.last) || elementName(a.Index(i)) == "" {
+			break
+		}
+		e.last++
+	}
+	return e
+}
+
+func elementName(e reflect.Value) string {
+	if name := textField(e, "Name"); name != "" {
+		return name
+	}
+	return cmp.Or(textField(e, "Account"), textField(e, "ID"))
+}
+
+// elements returns the elements of a map by key, and those of a list by name or else by position. It leaves out the ends of a list.
+func elements(v reflect.Value, skipped ends) map[string]reflect.Value {
 	out := map[string]reflect.Value{}
 	if !v.IsValid() {
 		return out
 	}
-	for k, e := range v.Seq2() {
-		key := fmt.Sprint(k.Interface())
-		if v.Kind() != reflect.Map {
-			key = cmp.Or(textField(e, "Name"), textField(e, "Account"), textField(e, "ID"), key)
-		}
+	add := func(key string, e reflect.Value) {
 		if _, taken := out[key]; taken {
-			key += " " + strconv.Itoa(len(out))
+			key += " " + strconv.Itoa(skipped.first+len(out))
 		}
 		out[key] = e
+	}
+	if v.Kind() == reflect.Map {
+		for k, e := range v.Seq2() {
+			add(fmt.Sprint(k.Interface()), e)
+		}
+		return out
+	}
+	for i := skipped.first; i < v.Len()-skipped.last; i++ {
+		add(cmp.Or(elementName(v.Index(i)), strconv.Itoa(i)), v.Index(i))
 	}
 	return out
 }

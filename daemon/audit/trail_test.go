@@ -256,3 +256,24 @@ func TestFieldsOfANewTableNeedNoCode(t *testing.T) {
 		t.Errorf("a large row has %d fields, cut %v", len(got), cut)
 	}
 }
+
+func TestChangedFieldsOfListsWithEqualEnds(t *testing.T) {
+	type item struct {
+		Name string
+		Size int
+	}
+	type row struct{ Items []item }
+	for _, c := range []struct {
+		before, after []item
+		want          []api.AuditField
+	}{
+		{[]item{{"a", 1}, {"b", 2}, {"c", 3}}, []item{{"a", 1}, {"c", 3}}, []api.AuditField{{Name: "items[b].size", Before: "2"}}},
+		{[]item{{"a", 1}}, []item{{"a", 1}, {"b", 2}}, []api.AuditField{{Name: "items[b].size", After: "2"}}},
+		// Items without names go by their positions, so equal ones at the ends may differ.
+		{[]item{{"", 1}, {"", 2}, {"", 3}}, []item{{"", 1}, {"", 3}}, []api.AuditField{{Name: "items[1].size", Before: "2", After: "3"}, {Name: "items[2].size", Before: "3"}}},
+	} {
+		if got, _ := changedFields(&row{c.before}, &row{c.after}); !reflect.DeepEqual(got, c.want) {
+			t.Errorf("from %v to %v: got %q, want %q", c.before, c.after, got, c.want)
+		}
+	}
+}

@@ -36,6 +36,19 @@ func IsSnapshot(s, v api.Volume) bool {
 	return s.SnapshotOf != nil && hadID(v, s.SnapshotOf.ID) && s.State != api.VolumeDeleting
 }
 
+// indexVolumes returns the first volume that has or had each id, and the first with each project and name.
+func indexVolumes(all []api.Volume) (byID map[string]*api.Volume, byName map[[2]string]*api.Volume) {
+	byID, byName = map[string]*api.Volume{}, map[[2]string]*api.Volume{}
+	for i := range slices.Backward(all) {
+		v := &all[i]
+		byID[v.ID], byName[[2]string{v.Project, v.Name}] = v, v
+		for _, id := range v.FormerIDs {
+			byID[id] = v
+		}
+	}
+	return byID, byName
+}
+
 // IsBackup reports whether b is a backup of v. One without a volume id counts if v existed at its time.
 func IsBackup(b api.Backup, v api.Volume) bool {
 	if b.VolumeID != "" {
@@ -76,14 +89,19 @@ func List(ctx context.Context, c *client.Client, project, name string) ([]Listed
 		}
 	}
 	live = slices.DeleteFunc(live, func(v api.Volume) bool { return v.State == api.VolumeDeleting })
+	byID, byName := indexVolumes(live)
 	var out []Listed
 	for _, b := range all {
 		l := Listed{Backup: b, Namesake: b.VolumeID != "" && b.VolumeID != latest[[2]string{b.Project, b.Volume}]}
-		if i := slices.IndexFunc(live, func(v api.Volume) bool { return IsBackup(b, v) }); i >= 0 {
-			l.Of, l.Namesake = &live[i], false
+		of, named := byID[b.VolumeID], byName[[2]string{b.Project, b.Volume}]
+		if b.VolumeID == "" {
+			of = named
 		}
-		if i := slices.IndexFunc(live, func(v api.Volume) bool { return v.Project == b.Project && v.Name == b.Volume }); i >= 0 {
-			l.Namesake = !IsBackup(b, live[i])
+		if of != nil && IsBackup(b, *of) {
+			l.Of, l.Namesake = of, false
+		}
+		if named != nil {
+			l.Namesake = !IsBackup(b, *named)
 		}
 		if name == "" || b.Volume == name || b.VolumeID == name || l.Of != nil && l.Of.Name == name {
 			out = append(out, l)

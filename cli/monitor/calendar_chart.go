@@ -143,8 +143,9 @@ type cell struct {
 func (c *chart) cells(h api.CalendarHost) []cell {
 	out := make([]cell, c.columns)
 	weight := make([]map[string]float64, c.columns)
-	inside := make([][]api.CalendarSpan, c.columns)
-	for _, s := range h.Spans {
+	inside := make([][]*api.CalendarSpan, c.columns)
+	for k, s := range h.Spans {
+		holder, share := holderOf(s), max(shareOf(s.CPUs, s.Memory, s.Storage, maps.Collect(s.Devices.All()), h), 1e-9)
 		lo := max(int(s.From.Sub(c.cal.From)/c.step), 0)
 		for i := lo; i < c.columns && s.Until.After(c.at(i)); i++ {
 			overlap := earlier(s.Until, c.at(i+1)).Sub(later(s.From, c.at(i)))
@@ -154,8 +155,8 @@ func (c *chart) cells(h api.CalendarHost) []cell {
 			if weight[i] == nil {
 				weight[i] = map[string]float64{}
 			}
-			weight[i][holderOf(s)] += overlap.Seconds() * max(shareOf(s.CPUs, s.Memory, s.Storage, maps.Collect(s.Devices.All()), h), 1e-9)
-			inside[i] = append(inside[i], s)
+			weight[i][holder] += overlap.Seconds() * share
+			inside[i] = append(inside[i], &h.Spans[k])
 		}
 	}
 	for i := range out {
@@ -175,11 +176,11 @@ func (c *chart) cells(h api.CalendarHost) []cell {
 
 // peak is the largest share of a host that spans hold at once between two
 // times, which each of them touches: their starts and ends in order, ends first.
-func peak(spans []api.CalendarSpan, from time.Time, h api.CalendarHost) float64 {
+func peak(spans []*api.CalendarSpan, from time.Time, h api.CalendarHost) float64 {
 	type edge struct {
 		at   time.Time
 		sign int
-		span api.CalendarSpan
+		span *api.CalendarSpan
 	}
 	edges := make([]edge, 0, 2*len(spans))
 	for _, s := range spans {

@@ -63,9 +63,10 @@ func independentVolume(v *fsm.View, id string) (model.DataVolume, error) {
 
 // originalOf returns the data volume that a snapshot was made of, if that is not deleted.
 func originalOf(v *fsm.View, d *model.DataVolume) (model.DataVolume, bool) {
-	for _, o := range v.DataVolumes(d.Project) {
-		if o.Named() && slices.Contains(append([]string{o.ID}, o.Former...), d.SnapshotOf()) {
-			return o, true
+	id := d.SnapshotOf()
+	for o := range v.EachDataVolume(d.Project) {
+		if o.Named() && (o.ID == id || slices.Contains(o.Former, id)) {
+			return *o, true
 		}
 	}
 	return model.DataVolume{}, false
@@ -207,13 +208,12 @@ func membersNamed(v *fsm.View, project, field string, texts []string) (ids []str
 
 // memberNamed returns the id of the one member or manager whom a text in a field names.
 func memberNamed(v *fsm.View, project, field, text string) (string, error) {
+	if p, isMember := v.AccountHolder(project, text); isMember && text != "" && p.ID == text {
+		return text, nil
+	}
 	var found []string
 	for _, s := range v.Roster(project) {
-		switch {
-		case !s.Role.Includes(api.RoleMember), text == "":
-		case text == s.Person.ID:
-			return text, nil
-		case people.IsCalled(&s.Person, text): // people choose names themselves, so no kind of name wins
+		if s.Role.Includes(api.RoleMember) && text != "" && people.IsCalled(&s.Person, text) { // people choose names themselves, so no kind of name wins
 			found = append(found, s.Person.ID)
 		}
 	}

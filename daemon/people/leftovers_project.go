@@ -46,12 +46,15 @@ func remainders(v *fsm.View, project string, was fsm.Standing) (out []api.Leftov
 		found[[2]string{of, kind}] = append(found[[2]string{of, kind}], names...)
 	}
 	theirs := func(mail string) bool { return mail != "" && strings.EqualFold(mail, p.Mail) }
+	checked := map[string][]api.User{} // by course; its dates usually have the same accounts
 	for r := range v.EachReservation() {
 		if r.Project != project || !r.Live() || r.IsFileAccess() {
 			continue
 		}
 		course := v.CourseName(r.Course())
-		for _, u := range r.Spec.Users {
+		_, unchecked := fsm.DifferingAccounts(checked[r.Course()], r.Spec.Users)
+		checked[r.Course()] = r.Spec.Users
+		for _, u := range unchecked {
 			// Owners, co-owners and managers can read links, and put keys into accounts that follow no profile. Up to
 			// release 0.6 every member could. The state does not record who had these rights, so all clusters count.
 			if !u.HasProfileKeys() && u.Member != p.ID && (u.Admin || u.Person == api.Identity{} || theirs(u.Person.Mail) || u.SharesKey(api.User{Keys: p.Keys})) {

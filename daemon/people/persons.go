@@ -23,10 +23,12 @@ const candidatesMax = 8
 // List returns everybody who has logged in, was added to a project, or was removed, by name.
 func (svc *Service) List() (people []api.Person) {
 	v := svc.leader.View()
+	names := map[string]string{} // by id
 	for _, p := range v.AllPeople() {
-		people = append(people, showPerson(v, &p))
+		shown := showPerson(v, &p)
+		people, names[shown.ID] = append(people, shown), strings.ToLower(shown.Shown())
 	}
-	slices.SortStableFunc(people, func(a, b api.Person) int { return cmp.Compare(strings.ToLower(a.Shown()), strings.ToLower(b.Shown())) })
+	slices.SortStableFunc(people, func(a, b api.Person) int { return cmp.Compare(names[a.ID], names[b.ID]) })
 	return people
 }
 

@@ -18,7 +18,8 @@ import (
 // Find returns what a text names among the things that the caller may see.
 func Find(v *fsm.View, who caller.Caller, text string) api.SearchResult {
 	q, sender := parse(text)
-	s := searcher{v, who, q}
+	s := searcher{v: v, who: who, query: q}
+	s.courses = s.visibleCourses()
 	result := collect(append(s.peopleAndAccounts(), s.clusters(), s.projects()))
 	if len(result.Items) == 0 { // people write from other addresses than the site has
 		s.query = sender
@@ -47,8 +48,9 @@ func collect(kinds [][]api.SearchHit) api.SearchResult {
 }
 
 type searcher struct {
-	v   *fsm.View
-	who caller.Caller
+	v       *fsm.View
+	who     caller.Caller
+	courses []course
 	query
 }
 
@@ -112,7 +114,7 @@ func (s searcher) accounts(found []model.Person) (hits []api.SearchHit) {
 			addresses[strings.ToLower(p.Mail)] = true
 		}
 	}
-	for _, c := range s.courses() {
+	for _, c := range s.courses {
 		if !s.who.May(caller.ReadPeople, c.Project) {
 			continue
 		}
@@ -136,8 +138,8 @@ type course struct {
 	dates int
 }
 
-// courses returns the clusters and series that the caller sees, those that matter most first.
-func (s searcher) courses() (all []course) {
+// visibleCourses returns the clusters and series that the caller sees, those that matter most first.
+func (s searcher) visibleCourses() (all []course) {
 	var seen []*model.Reservation
 	for r := range s.v.EachReservation() {
 		if s.who.Sees(r.Project) && !r.OnDemand() {
@@ -152,7 +154,11 @@ func (s searcher) courses() (all []course) {
 			continue
 		}
 		at[r.Course()] = len(all)
-		all = append(all, course{r, cmp.Or(s.v.CourseName(r.Course()), r.Name), 1})
+		name := r.Name
+		if r.Series != "" {
+			name = cmp.Or(s.v.CourseName(r.Series), name)
+		}
+		all = append(all, course{r, name, 1})
 	}
 	return all
 }
@@ -180,7 +186,7 @@ func (s searcher) clusters() (hits []api.SearchHit) {
 	if r, ok := s.v.Reservation(s.whole); ok && s.who.Sees(r.Project) {
 		return []api.SearchHit{hit(&r, r.Name, timeOf(&r), exact)}
 	}
-	for _, c := range s.courses() {
+	for _, c := range s.courses {
 		rank := s.matchWithID(c.Course(), c.name, c.Name, c.Spec.Title)
 		switch {
 		case rank == noMatch:

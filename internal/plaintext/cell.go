@@ -3,6 +3,7 @@ package plaintext
 import (
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"vcn/internal/lazyregexp"
 )
@@ -19,5 +20,8 @@ func Cell(text string) string {
 		}
 		return r
 	}, text)
+	if first, _ := utf8.DecodeRuneInString(text); (unicode.IsLetter(first) || unicode.IsDigit(first)) && !strings.ContainsAny(text, ";,") {
+		return text // formula cannot match, and is slow
+	}
 	return formula.ReplaceAllString(text, "$1'$2")
 }

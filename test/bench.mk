@@ -3,7 +3,7 @@
 BENCHMARK = $(TEST) $(TAGS)programs -run '^$$'
 
 # Benchmarks that need no root, those that do, and those of the whole, with guests.
-BENCH = ./api/recur ./cluster ./daemon/agent ./daemon/control ./daemon/httpapi ./daemon/transfer ./daemon/webui ./cli/simulate ./fsm ./hostops/restic ./placement ./rolls ./test/bench ./test/breadth
+BENCH = ./api/recur ./cluster ./daemon/agent ./daemon/control ./daemon/httpapi ./daemon/transfer ./daemon/webui ./cli/simulate ./fsm ./hostops/restic ./placement ./rolls ./test/bench
 BENCH_ROOTED = ./hostops/volume ./hostops/netlink ./hostops/iscsi/targetd
 BENCH_CALENDAR = Calendar|WhenRefused
 
@@ -14,6 +14,7 @@ BENCH_SKIP ?= Calendar/hosts=10000|MonthOfABusyCentre/w
 bench: build test-images ## speed and memory, each beside a peer or the physical limit; as root
 	$(BENCHMARK) -bench '$(BENCH_CALENDAR)' -skip '$(BENCH_SKIP)' -benchmem -timeout 30m ./daemon/control
 	$(BENCHMARK) -bench . -skip '$(BENCH_CALENDAR)|$(BENCH_SKIP)' -benchmem -benchtime 0.1s $(BENCH)
+	$(BENCHMARK) -bench . -benchtime 1x -timeout 30m ./test/breadth
 	$(BENCHMARK) -bench RunOfSmallFiles -benchtime 5x ./cli
 	$(BENCHMARK) $(TAGGED)rooted -bench . -skip Reserve -benchmem -benchtime 1x $(BENCH_ROOTED) ./test/bench
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '^Benchmark(Nodes|Scratch)$$' -benchtime 1x ./test/bench
@@ -40,6 +41,6 @@ bench-size: build test-images ## large clusters (SIZES=HOSTS:NODES,…), an imag
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '$(if $(SIZES),Size,none)|$(if $(SPREAD),Spread,none)|$(if $(QUIET),Quiet,none)' -benchtime 1x ./test/bench -sizes '$(SIZES)' -spread '$(SPREAD)' -quiet '$(QUIET)' -quiet-for $(QUIET_FOR)
 
 test-bench: test-deps build test-images ## the benchmarks of "make bench", once at their smallest size; a part of "make test-long"
-	$(BENCHMARK) -timeout $(TIMEOUT) -short -bench . -benchtime 1x $(BENCH)
+	$(BENCHMARK) -timeout $(TIMEOUT) -short -bench . -benchtime 1x $(BENCH) ./test/breadth
 	$(BENCHMARK) $(TAGGED)rooted -short -bench . -benchtime 1x $(BENCH_ROOTED)
 	$(BENCHMARK) $(TAGGED)rooted -short -bench 'Idle|Provision' -benchtime 1x ./test/bench

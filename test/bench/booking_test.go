@@ -64,18 +64,20 @@ func BenchmarkBookingBesideSlurm(b *testing.B) {
 // bookingCost has a server's milliseconds for one booking, and those of the command itself.
 type bookingCost struct{ command, oneClient, client float64 }
 
-func (k booker) measure(b *testing.B) (cost bookingCost) {
-	used := func() time.Duration {
-		u, err := usageOf(k.pid)
-		if err != nil {
-			b.Fatal(err)
-		}
-		return u.cpu
+// processorTime returns what the server has used so far.
+func (k booker) processorTime(b *testing.B) time.Duration {
+	u, err := usageOf(k.pid)
+	if err != nil {
+		b.Fatal(err)
 	}
+	return u.cpu
+}
+
+func (k booker) measure(b *testing.B) (cost bookingCost) {
 	each := func(client *exec.Cmd) float64 {
-		before := used()
+		before := k.processorTime(b)
 		outputOf(b, client)
-		return ms(used()-before) / bookingsMeasured
+		return ms(k.processorTime(b)-before) / bookingsMeasured
 	}
 	commands := k.commands(bookingsBefore, bookingsMeasured)
 	cost.command = each(commands)

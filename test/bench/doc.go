@@ -14,6 +14,7 @@
 // is timed. The idle hosts need none.
 //
 // BenchmarkBookingBesideSlurm compares a booking with "scontrol create reservation". It needs root, too.
+// BenchmarkBookingRateBesideSlurm does the same with 16 clients at once.
 // BenchmarkNodes has the processor time of nodes beside that with the released rolls. It is behind the tag "scenarios".
 //
 // BenchmarkAppWebsockets compares websockets through a host with direct ones, and with ssh tunnels.

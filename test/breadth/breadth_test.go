@@ -27,12 +27,12 @@ const (
 	// A story is played twice, and the better time counts, because the first play fills caches. One that has taken
 	// more than repeatBelow for each step is not played again.
 	plays       = 2
-	repeatBelow = time.Second
+	repeatBelow = 500 * time.Millisecond
 	// The garbage collector runs between steps, once so much garbage has gathered. One cycle on the large site
 	// takes longer than most steps, and would be counted for whichever step meets it.
 	garbageBytesMax = 400 << 20
 	// memoryBytesMax lets it run within a step that allocates very much.
-	memoryBytesMax = 1500 << 20
+	memoryBytesMax = 3 << 30
 )
 
 // BenchmarkBreadth prints the server's processor time for each route, command and page on both sites. With -short it

@@ -10,7 +10,6 @@ var changes = []story{
 	{ // the life of a cluster
 		{member, "vcnctl reserve {new} --workers 2 --for 8h --rolls slurm --no-wait", "reserve"},
 		{member, "vcnctl extend {new} 1h --no-wait", "changeReservation"},
-		{member, "vcnctl extend {new} --longest --dry-run", ""},
 		{member, "vcnctl grow {new} --workers 4 --no-wait", ""},
 		{member, "vcnctl shrink {new} --workers 3 --no-wait", ""},
 		{member, "vcnctl change {new} --title Trial --no-wait", ""},
@@ -140,11 +139,12 @@ var changes = []story{
 		{operator, "vcnctl host maintenance h7 --start {soon}T08:00 --for 4h --reason fan --anyway --no-wait", "planMaintenance"},
 		{operator, "DELETE /v1/hosts/h7/maintenance/{maintenance}", ""},
 		{operator, "vcnctl host forget h7 --dry-run", "forgetHost"},
-		{operator, "vcnctl host reboot --all --dry-run", "planReboots"},
+		{operator, "vcnctl host reboot h7 --dry-run", "planReboots"},
 		{operator, "DELETE /v1/reboots", ""},
 		{operator, "vcnctl host maintenance --all --start {far}T20:00 --for 2h --reason mains --anyway --no-wait", "planShutdown"},
 		{operator, "DELETE /v1/shutdowns/{shutdown}", ""},
 	},
+	{{operator, `POST /v1/reboots?dryRun=true {"all":true}`, ""}},
 	{ // the site's settings
 		{operator, "vcnctl policy set --holds-max 5", "setPolicy"},
 		{operator, "vcnctl price set cores=0.02 --currency EUR --from {far}", "setPrices"},

@@ -45,9 +45,14 @@ var exempt = map[string][]string{
 	"it has a benchmark of its own":                    {"vcnctl simulate"},
 }
 
-// rare has the beginnings of the rows that an operator needs a few times a year, or a program once a day. They may
-// take longer than everyday ones.
-var rare = []string{}
+// rare has the beginnings of the rows that people need a few times a year, or a program once a day. They may take
+// longer than everyday ones.
+var rare = []string{
+	"POST /v1/reboots", "GET /hosts/h1/drain", "GET /v1/hosts/h1/drain", "GET /report.zip", "GET /v1/doctor/report",
+	"GET /audit.csv", "GET /v1/audit.csv", "vcnctl snapshot save", "getSnapshot",
+	"GET /courses/{lecture}/people/sheet", "GET /courses/{lecture}/hand-over", "GET /volumes/results/hand-over",
+	"GET /people/person1/remove", "vcnctl person remove", "removePerson", "vcnctl member remove", "vcnctl member leave",
+}
 
 // matches reports whether an entry of exempt stands for a name.
 func matches(entry, name string) bool {

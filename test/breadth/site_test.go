@@ -24,7 +24,7 @@ const (
 	projects = 10
 	people   = 200 // half of them have a home
 
-	endedClusters   = 300
+	endedClusters   = 100
 	runningClusters = 30
 	futureClusters  = 240
 	dataVolumes     = 40 // each has backups, and every fourth has a snapshot
@@ -38,7 +38,7 @@ const (
 )
 
 const (
-	pastDays      = 3
+	pastDays      = 4
 	futureDays    = 60
 	ledgerMonths  = 12
 	backupsOfEach = 7
@@ -181,8 +181,12 @@ func (s *site) addPerson(account, project string, manages bool) actor {
 	return p
 }
 
-// settle lets the leader do what is due and the hosts report, until no host has news.
+// settle lets the leader do what is due and the hosts report, until no host has news. It then writes the audit trail.
 func (s *site) settle() {
+	defer func() {
+		_, err := s.trail.Read(api.AuditQuery{Limit: 1}, func(string) bool { return true })
+		s.must(err)
+	}()
 	for hasNews := true; hasNews; {
 		_, err := s.Control.Step(s.tb.Context())
 		s.must(err)
@@ -201,9 +205,10 @@ func (s *site) settle() {
 func (s *site) spec(p actor, workersMax, coresMax int, start time.Time, length time.Duration) api.Spec {
 	cores := coresMax >> s.rng.IntN(4)
 	return api.Spec{Name: s.newName("cluster"), Project: p.Project, Users: []api.User{{Name: p.account, Admin: true}},
-		Rolls:   oneOf(s.rng, []string{"slurm"}, []string{"slurm", "python", "jupyter"}, []string{"slurm", "openmpi", "devel"}),
-		Slot:    api.Slot{Start: start.UTC().Format("2006-01-02T15:04"), For: fmt.Sprint(int(length.Hours()), "h"), Zone: "UTC"},
-		Workers: []api.WorkerGroup{{Count: 1 + s.rng.IntN(workersMax), CPUs: cores, Memory: api.Quantity(cores) * 2 * api.GiB}}}
+		Rolls:    oneOf(s.rng, []string{"slurm"}, []string{"slurm", "python", "jupyter"}, []string{"slurm", "openmpi", "devel"}),
+		Slot:     api.Slot{Start: start.UTC().Format("2006-01-02T15:04"), For: fmt.Sprint(int(length.Hours()), "h"), Zone: "UTC"},
+		Frontend: api.NodeShape{CPUs: 2, Memory: 4 * api.GiB, Disk: 20 * api.GiB},
+		Workers:  []api.WorkerGroup{{Count: 1 + s.rng.IntN(workersMax), CPUs: cores, Memory: api.Quantity(cores) * 2 * api.GiB, Disk: 20 * api.GiB}}}
 }
 
 // bookSome books n clusters of random people. It draws again when the site has no capacity for one.

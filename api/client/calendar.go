@@ -2,10 +2,8 @@ package client
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/url"
-	"slices"
 	"time"
 
 	"vcn/api"
@@ -139,23 +137,12 @@ func (c *Client) ChangeSeries(ctx context.Context, id, from string, ch api.Chang
 
 // ChangeSeriesBriefly is [Client.ChangeSeries] with an answer that leaves out the accounts of each date.
 func (c *Client) ChangeSeriesBriefly(ctx context.Context, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error) {
-	return briefly(func(brief bool) (api.SeriesResult, error) { return c.changeSeries(ctx, id, from, ch, dryRun, brief) })
+	return c.changeSeries(ctx, id, from, ch, dryRun, true)
 }
 
 // BriefSeries is [Client.Series] without the accounts of each date.
 func (c *Client) BriefSeries(ctx context.Context, ref string) (api.Series, error) {
-	return briefly(func(brief bool) (api.Series, error) {
-		return get[api.Series](ctx, c, api.PathSeries+"/"+url.PathEscape(ref), given(params{"brief": flag(brief)}))
-	})
-}
-
-// briefly asks for a brief answer. Hosts of release 0.6 refuse that parameter, and are then asked for the whole one.
-func briefly[T any](request func(brief bool) (T, error)) (T, error) {
-	answer, err := request(true)
-	if p, ok := errors.AsType[*api.Problem](err); ok && slices.ContainsFunc(p.Errors, func(e api.FieldError) bool { return e.Field == "brief" }) {
-		return request(false)
-	}
-	return answer, err
+	return get[api.Series](ctx, c, api.PathSeries+"/"+url.PathEscape(ref), url.Values{"brief": {"true"}})
 }
 
 func (c *Client) changeSeries(ctx context.Context, id, from string, ch api.Change, dryRun, brief bool) (api.SeriesResult, error) {

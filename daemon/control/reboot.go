@@ -88,7 +88,7 @@ func (c *Control) Reboots() api.RebootPlan {
 			out.Hosts = append(out.Hosts, row)
 		}
 	}
-	for i, outlook := range c.scheduleReboots(waiting, from) {
+	for i, outlook := range c.scheduleReboots(waiting, c.rebootImpacts(waiting, now), from) {
 		row := showOutlook(&waiting[i], outlook)
 		if !underWay {
 			row.Message = cmp.Or(c.whyUnsafe(v, &waiting[i]), c.cephAnswers.last(&waiting[i]).refusal, row.Message)

@@ -34,9 +34,10 @@ func (c *Control) scheduleWithNotice(hosts []model.Host, cmd *fsm.RebootsPlan, n
 	for i := range hosts {
 		hosts[i].Reboot = reboot
 	}
-	c.sortForReboot(hosts, now)
+	impacts := c.rebootImpacts(hosts, now)
+	c.sortForReboot(hosts, impacts, now)
 	for {
-		outlooks := c.scheduleReboots(hosts, now)
+		outlooks := c.scheduleReboots(hosts, impacts, now)
 		tooLate := slices.ContainsFunc(outlooks, func(o plan.RebootOutlook) bool { return o.Turn.Restarts && o.Turn.End.After(cmd.Deadline) })
 		if !tooLate || reboot.Notice == 0 {
 			cmd.Notice = reboot.Notice
@@ -46,13 +47,22 @@ func (c *Control) scheduleWithNotice(hosts []model.Host, cmd *fsm.RebootsPlan, n
 	}
 }
 
+// rebootImpacts returns the impact of each host's reboot, by the host's ID.
+func (c *Control) rebootImpacts(hosts []model.Host, now time.Time) map[string]plan.RebootImpact {
+	impacts := make(map[string]plan.RebootImpact, len(hosts))
+	for _, h := range hosts {
+		impacts[h.ID] = c.planner.RebootImpact(h, now)
+	}
+	return impacts
+}
+
 // sortForReboot puts storage hosts first, because a node that migrates to the host of its disk cannot leave without that
 // disk. Hosts whose nodes restart come later, and last those that may wait for jobs, so that they hold up no other.
-func (c *Control) sortForReboot(hosts []model.Host, now time.Time) {
+func (c *Control) sortForReboot(hosts []model.Host, impacts map[string]plan.RebootImpact, now time.Time) {
 	const storage, other, restarts, waitsForJobs = 0, 1, 2, 3
 	rank := map[string]int{}
 	for _, h := range hosts {
-		switch outlook := c.planner.RebootOutlook(h, now, nil, now); {
+		switch outlook := c.planner.RebootOutlook(h, impacts[h.ID], now, nil, now); {
 		case !outlook.JobsUntil.IsZero():
 			rank[h.ID] = waitsForJobs
 		case outlook.Turn.Restarts:
@@ -69,10 +79,10 @@ func (c *Control) sortForReboot(hosts []model.Host, now time.Time) {
 }
 
 // scheduleReboots returns the outlook of each waiting host, if they take their turns in this order from a time on.
-func (c *Control) scheduleReboots(hosts []model.Host, from time.Time) (outlooks []plan.RebootOutlook) {
+func (c *Control) scheduleReboots(hosts []model.Host, impacts map[string]plan.RebootImpact, from time.Time) (outlooks []plan.RebootOutlook) {
 	var fixed []model.RebootTurn
 	for _, h := range hosts {
-		outlook := c.planner.RebootOutlook(h, from, fixed, c.now())
+		outlook := c.planner.RebootOutlook(h, impacts[h.ID], from, fixed, c.now())
 		if outlook.Turn.Reserved || outlook.Turn.Restarts {
 			fixed = append(fixed, outlook.Turn)
 		} else {

@@ -84,7 +84,7 @@ func (t *rebootTask) nextTurn(ctx context.Context, v *fsm.View, waiting []model.
 	for i := range waiting {
 		h := &waiting[i]
 		fixed := fixedTurnsOfOthers(waiting, h)
-		outlook := t.c.planner.RebootOutlook(*h, now, fixed, now)
+		outlook := t.c.planner.RebootOutlook(*h, t.c.planner.RebootImpact(*h, now), now, fixed, now)
 		had, turn := h.Reboot.Turn, outlook.Turn
 		hasGap := had.Reserved && now.Before(had.Start.Add(model.Turnaround))
 		inOwnTurn := h.Reboot.HasFixedTurn() && !now.Before(had.Start)

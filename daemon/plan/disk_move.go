@@ -84,7 +84,7 @@ func (g *givingWay) clearStore(v *fsm.View, inv *placement.Inventory, b calendar
 	soon, q := b, placement.Request{From: b.From, Until: b.Until}
 	soon.Until = earliest(b.Until, b.From.Add(MoveSoon))
 	var last obstacle
-	for _, h := range stores(v) {
+	for h := range eachStore(v) {
 		where.host, b.Host = h.ID, h.ID
 		if _, err := roomiest(v, inv, soon, where); err != nil {
 			continue

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 
@@ -16,10 +17,23 @@ import (
 )
 
 // stores returns the storage hosts and the shared store.
-func stores(v *fsm.View) []model.Host {
-	return slices.DeleteFunc(v.Hosts(), func(h model.Host) bool {
-		return h.Status == model.HostForgotten || !slices.Contains(h.Classes, api.ClassStorage)
-	})
+func stores(v *fsm.View) (out []model.Host) {
+	for h := range eachStore(v) {
+		out = append(out, *h)
+	}
+	return out
+}
+
+// eachStore yields the same hosts without copying them. They must not be changed.
+func eachStore(v *fsm.View) iter.Seq[*model.Host] {
+	return func(yield func(*model.Host) bool) {
+		for h := range v.EachHost() {
+			isStore := h.Status != model.HostForgotten && slices.Contains(h.Classes, api.ClassStorage)
+			if isStore && !yield(h) {
+				return
+			}
+		}
+	}
 }
 
 // Stores returns the places for disks, by name.
@@ -132,11 +146,11 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w store
 	best, most, snapshots := "", int64(0), siteSnapshotBytes(v)
 	var tried []string
 	var reasons []string
-	for _, h := range stores(v) {
+	for h := range eachStore(v) {
 		if w.host != "" && h.ID != w.host || w.class != "" && h.Class() != w.class || h.ID == w.not {
 			continue
 		}
-		if why := cmp.Or(w.refuses(h), cannotHold(&h, cmp.Or(w.largestBytes, b.Amounts[calendar.Storage]))); why != "" {
+		if why := cmp.Or(w.refuses(*h), cannotHold(h, cmp.Or(w.largestBytes, b.Amounts[calendar.Storage]))); why != "" {
 			reasons = append(reasons, h.Name+" cannot be used: "+why)
 			continue
 		}
@@ -146,8 +160,10 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w store
 			free[calendar.Storage] = h.Room.Bound(free[calendar.Storage]-snapshots[h.ID]) + snapshots[h.ID]
 		}
 		space := w.copySpace.on(h.ID, w.copiedBytes)
-		reasons = append(reasons, fmt.Sprintf("%s has %s free in all that time, of %s%s", h.Name,
-			api.Quantity(max(free[calendar.Storage], 0)).Short(), api.Quantity(h.Capacity()[calendar.Storage]).Short(), copySpaceText(space)))
+		if best == "" { // only a refusal needs reasons
+			reasons = append(reasons, fmt.Sprintf("%s has %s free in all that time, of %s%s", h.Name,
+				api.Quantity(max(free[calendar.Storage], 0)).Short(), api.Quantity(h.Capacity()[calendar.Storage]).Short(), copySpaceText(space)))
+		}
 		if free[calendar.Storage] -= space; calendar.Fits(b.Amounts, free) && free[calendar.Storage] > most {
 			best, most = h.ID, free[calendar.Storage]
 		}

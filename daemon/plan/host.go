@@ -73,7 +73,7 @@ func forOwner(v *fsm.View, inv *placement.Inventory, owner string) *placement.In
 // common ones it returns the first in the alphabet.
 func commonNetwork(v *fsm.View) string {
 	count := map[string]int{}
-	for _, h := range v.Hosts() {
+	for h := range v.EachHost() {
 		if h.Status == model.HostAlive && h.CarriesNodes() {
 			count[h.Network]++
 		}

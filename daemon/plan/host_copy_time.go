@@ -25,9 +25,9 @@ const (
 // so the slowest known rate among these counts.
 func linkRate(v *fsm.View, h *model.Host) int64 {
 	var slowest int64
-	for _, other := range v.Hosts() {
+	for other := range v.EachHost() {
 		alike := slices.ContainsFunc(other.Classes, func(c api.Class) bool { return slices.Contains(h.Classes, c) })
-		if rate := knownLinkRate(&other); alike && rate > 0 {
+		if rate := knownLinkRate(other); alike && rate > 0 {
 			slowest = min(cmp.Or(slowest, rate), rate)
 		}
 	}

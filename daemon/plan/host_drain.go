@@ -26,9 +26,10 @@ func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
 // drainOf is DrainOf. It also returns the disks that cannot move.
 func (p *Planner) drainOf(h model.Host, now time.Time) (api.Drain, []fsm.DiskMove) {
 	v, inv := p.snapshot()
-	disks, stuck := disksOn(v, inv, &h, now)
+	start := lazyDrainStart(v, inv, &h, now)
+	disks, stuck := disksOn(v, start, &h, now)
 	out := api.Drain{Host: h.Name, State: api.DrainNone, Nodes: []api.DrainNode{}, Disks: disks}
-	placed, link := p.placeDrained(&h, stuck, now), linkRate(v, &h)
+	placed, link := placeDrained(v, start, &h, stuck, now), linkRate(v, &h)
 	switch {
 	case !h.MustBeEmpty():
 	case len(out.Disks) > 0:
@@ -101,22 +102,17 @@ type drainOutcome struct {
 
 // placeDrained places the nodes of a host elsewhere, as a drain would. If the host is drained already, it places those
 // that have stayed, or wait for their disks.
-func (p *Planner) placeDrained(h *model.Host, stuck []fsm.DiskMove, now time.Time) drainOutcome {
-	v, inv := p.snapshot()
+func placeDrained(v *fsm.View, start func() drainStart, h *model.Host, stuck []fsm.DiskMove, now time.Time) drainOutcome {
 	out := drainOutcome{map[nodeRef]string{}, map[nodeRef]bool{}, map[nodeRef]string{}}
 	moves := movesOfDrain(v, h, stuck, now)
 	if len(moves) == 0 {
 		return out
 	}
-	inv = inv.Without([]string{h.ID})
-	way := &givingWay{}
-	if way.leave(v, h, now); !h.MustBeEmpty() {
-		way.vacate(v, inv.Clone(), h, now)
-	}
+	inv, way := start().before.Clone(), start().way.clone()
 	held := map[string][]calendar.Booking{} // by reservation, after its moves so far
 	for _, m := range moves {
 		if held[m.r.ID] == nil {
-			held[m.r.ID] = heldWithoutExtras(v, m.r.ID)
+			held[m.r.ID] = withoutIdentifiers(heldWithoutExtras(v, m.r.ID)) // a move needs none, and their timeline is long
 		}
 		inv.Remove(held[m.r.ID]...)
 		m.way, m.inv = way, forOwner(v, inv, m.r.ID).Clone()
@@ -247,16 +243,15 @@ func Evicted(v *fsm.View) []Lost {
 	return out
 }
 
-// nodesOn yields the nodes of running clusters that are on a host.
+// nodesOn yields the nodes of running clusters that are on a host. Neither must be changed.
 func nodesOn(v *fsm.View, host string) iter.Seq2[*model.Reservation, *model.Node] {
 	return func(yield func(*model.Reservation, *model.Node) bool) {
-		for _, id := range v.OwnersOn(host) {
-			r, ok := v.Reservation(id)
-			if !ok || !r.Running() {
+		for r := range v.EachReservationOn(host) {
+			if !r.Running() {
 				continue
 			}
 			for i := range r.Nodes {
-				if r.Nodes[i].Host == host && !yield(&r, &r.Nodes[i]) {
+				if r.Nodes[i].Host == host && !yield(r, &r.Nodes[i]) {
 					return
 				}
 			}

@@ -73,11 +73,12 @@ func DrainMoves(v *fsm.View, h *model.Host) (moves []fsm.DiskMove, turns int) {
 
 // disksOn returns the disks and data volumes of a host, and what a drain does to them.
 // stuck has the moves that cannot be made.
-func disksOn(v *fsm.View, inv *placement.Inventory, h *model.Host, now time.Time) (out []api.DrainDisks, stuck []fsm.DiskMove) {
-	all, way := disksToMove(v, h), &givingWay{}
-	inv = inv.Without([]string{h.ID})
-	if way.leave(v, h, now); len(all) > 0 && !h.MustBeEmpty() {
-		way.vacate(v, inv, h, now)
+func disksOn(v *fsm.View, start func() drainStart, h *model.Host, now time.Time) (out []api.DrainDisks, stuck []fsm.DiskMove) {
+	var inv *placement.Inventory
+	var way *givingWay
+	all := disksToMove(v, h)
+	if len(all) > 0 {
+		inv, way = start().after.Clone(), start().way.clone()
 	}
 	for i, l := range all {
 		if i == 0 || all[i-1].owner != l.owner {

@@ -20,14 +20,13 @@ func (p *Planner) Maintenance(host model.Host, start, end, now time.Time) (moves
 	m := model.Maintenance{Start: start, End: end}
 	inv.Add(calendar.Booking{Host: host.ID, From: start, Until: end, Amounts: host.Capacity()})
 	var booked []model.Reservation
-	for _, id := range v.OwnersOn(host.ID) {
-		r, ok := v.Reservation(id)
+	for r := range v.EachReservationOn(host.ID) {
 		switch {
-		case !ok || !m.Meets(&r):
+		case !m.Meets(r):
 		case r.Running():
-			runs = append(runs, refOf(&r))
+			runs = append(runs, refOf(r))
 		case r.State == api.StateBooked:
-			booked = append(booked, r)
+			booked = append(booked, *r)
 		}
 	}
 	slices.SortFunc(booked, func(a, b model.Reservation) int { return cmp.Compare(Rank(&a), Rank(&b)) })
@@ -59,7 +58,7 @@ func refOf(r *model.Reservation) string { return r.Project + "/" + r.Name }
 // maintenance in its time.
 func closedFor(v *fsm.View, r *model.Reservation) []calendar.Booking {
 	var out []calendar.Booking
-	for _, h := range v.Hosts() {
+	for h := range v.EachHost() {
 		if m := h.Meeting(r); m != nil {
 			out = append(out, calendar.Booking{Host: h.ID, From: m.Start, Until: m.End, Amounts: h.Capacity().Only(calendar.ByDisk)})
 		}

@@ -62,13 +62,25 @@ const (
 	effectStuckDisk
 )
 
+// RebootImpact is what the reboot of a host would do to its nodes, and how long it would take. Computing it takes the
+// plan of a drain. It depends neither on the time of the turn nor on the notice, so one request can use it for several outlooks.
+type RebootImpact struct {
+	uses   []hostUse
+	length time.Duration
+}
+
+// RebootImpact returns the impact of a host's reboot on the present state. h.Reboot has the operator's choices.
+func (p *Planner) RebootImpact(h model.Host, now time.Time) RebootImpact {
+	h = drainingForReboot(h)
+	length := RebootExpected + rebootCopyTime(p.state.View(), &h)
+	return RebootImpact{uses: p.usesOf(h, now), length: length.Round(time.Minute)}
+}
+
 // RebootOutlook finds the first turn of a host from a time on. h.Reboot has the operator's choices, and fixed are
 // the turns of other hosts that it must keep clear of. The turn may miss the deadline.
-func (p *Planner) RebootOutlook(h model.Host, from time.Time, fixed []model.RebootTurn, now time.Time) RebootOutlook {
-	v, _ := p.snapshot()
+func (p *Planner) RebootOutlook(h model.Host, impact RebootImpact, from time.Time, fixed []model.RebootTurn, now time.Time) RebootOutlook {
+	v, uses, length := p.state.View(), impact.uses, impact.length
 	h = drainingForReboot(h)
-	uses := p.usesOf(h, now)
-	length := (RebootExpected + rebootCopyTime(v, &h)).Round(time.Minute)
 	from = latest(from, h.Reboot.NotBefore)
 	soon := firstTurn(h.Reboot, from, length, nil)
 
@@ -253,7 +265,7 @@ func (p *Planner) OnlyStopsAreLeft(h model.Host, now time.Time) bool {
 			return false
 		}
 	}
-	disks, _ := disksOn(v, inv, &h, now)
+	disks, _ := disksOn(v, lazyDrainStart(v, inv, &h, now), &h, now)
 	return stops && !slices.ContainsFunc(disks, func(d api.DrainDisks) bool { return d.Moves })
 }
 
@@ -269,9 +281,9 @@ func otherMaintenances(h *model.Host) (times []model.RebootTurn) {
 
 // bookedSlots returns the times for which a host is promised to clusters that have not begun.
 func bookedSlots(v *fsm.View, host string) (times []model.RebootTurn) {
-	for _, id := range v.OwnersOn(host) {
-		if r, ok := v.Reservation(id); ok && r.State == api.StateBooked {
-			times = append(times, model.RebootTurn{Start: r.Provision, End: model.HeldUntil(&r)})
+	for r := range v.EachReservationOn(host) {
+		if r.State == api.StateBooked {
+			times = append(times, model.RebootTurn{Start: r.Provision, End: model.HeldUntil(r)})
 		}
 	}
 	return times

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
@@ -69,12 +70,11 @@ func (m *moving) migrates(n *model.Node) bool {
 
 // groupByFit sorts the nodes that move into groups. The groups with the fewest hosts come first.
 func (m *moving) groupByFit() (groups []moveGroup) {
-	hosts := m.v.Hosts()
 	for _, name := range m.nodes {
 		n := m.node(name)
 		var unfit []string
 		if m.migrates(n) {
-			unfit = hostIDs(hosts, func(h *model.Host) bool { return m.v.MigrationRefused(n, h.ID) != "" })
+			unfit = hostIDs(m.v, func(h *model.Host) bool { return m.v.MigrationRefused(n, h.ID) != "" })
 		}
 		i := slices.IndexFunc(groups, func(g moveGroup) bool { return slices.Equal(g.unfit, unfit) })
 		if i < 0 {
@@ -88,9 +88,9 @@ func (m *moving) groupByFit() (groups []moveGroup) {
 }
 
 // hostIDs returns the IDs of the hosts for nodes that meet a condition.
-func hostIDs(hosts []model.Host, meets func(*model.Host) bool) (ids []string) {
-	for i := range hosts {
-		if h := &hosts[i]; h.CarriesNodes() && meets(h) {
+func hostIDs(v *fsm.View, meets func(*model.Host) bool) (ids []string) {
+	for h := range v.EachHost() {
+		if h.CarriesNodes() && meets(h) {
 			ids = append(ids, h.ID)
 		}
 	}
@@ -111,7 +111,7 @@ func (m *moving) placeGroup(g moveGroup) (left []string, err error) {
 		return nil, nil
 	}
 	fitting := m.inv.Without(g.unfit)
-	if avoided := hostIDs(m.v.Hosts(), m.drainAhead); len(avoided) > 0 && m.addNodes(fitting.Without(avoided), g.nodes...) == nil {
+	if avoided := hostIDs(m.v, m.drainAhead); len(avoided) > 0 && m.addNodes(fitting.Without(avoided), g.nodes...) == nil {
 		return nil, nil
 	}
 	if m.addNodes(fitting, g.nodes...) == nil {
@@ -142,7 +142,7 @@ func (m *moving) placeAcrossMaintenances(names, unfit []string) (left []string) 
 		return names
 	}
 	inv := m.inv.Without(unfit)
-	for _, h := range m.v.Hosts() {
+	for h := range m.v.EachHost() {
 		for _, planned := range h.MaintenancesAfter(m.now) {
 			inv.Remove(*planned.Booking(h.ID))
 		}

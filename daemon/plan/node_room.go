@@ -50,7 +50,7 @@ func (s roomSearch) find(n *model.Node, needs calendar.Amounts, excluded func(*m
 	node := placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, Needs: needs, Kinds: n.Kinds(), Full: needsFullMachine(n), Storage: n.Location().Server()}
 	q := placeRequest([]placement.NodeRequest{node}, times)
 	q.Clusters, q.Stay, q.Brief = 0, true, true
-	plan, err := s.inv.Without(hostIDs(s.v.Hosts(), excluded)).Plan(q)
+	plan, err := s.inv.Without(hostIDs(s.v, excluded)).Plan(q)
 	if err != nil {
 		return "", nil
 	}

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -22,6 +23,11 @@ var givingWayLimits = searchLimits{moves: model.SeriesMax, tries: 4 * model.Seri
 type givingWay struct {
 	moved   []*movable           // with their new seats
 	returns map[string]time.Time // when the hosts that are left are expected back
+}
+
+// clone returns a copy to which other moves can be added.
+func (g *givingWay) clone() *givingWay {
+	return &givingWay{moved: slices.Clone(g.moved), returns: maps.Clone(g.returns)}
 }
 
 // leave notes that something leaves a host, which promises may have once it is back.
@@ -115,8 +121,11 @@ func (g *givingWay) vacate(v *fsm.View, inv *placement.Inventory, h *model.Host,
 	s := g.search(v, inv, wanted{}, now)
 	back := expectedBack(h, now)
 	var leaving []*movable
-	for _, id := range v.OwnersOn(h.ID) {
-		if p := s.movable(id); p != nil && (!h.DrainsOnlyForReboot() || p.r.Provision.Before(back)) {
+	for r := range v.EachReservationOn(h.ID) {
+		if h.DrainsOnlyForReboot() && !r.Provision.Before(back) {
+			continue
+		}
+		if p := s.movable(r.ID); p != nil {
 			leaving = append(leaving, p)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"reflect"
 	"slices"
 	"time"
 
@@ -208,7 +207,7 @@ func clusterGrants(r *model.Reservation) (grants []model.Grant) {
 
 // accountGrants returns the grants of r's accounts. To save time, it leaves out those that are the same in other.
 func accountGrants(r, other *model.Reservation) (grants []model.Grant) {
-	if reflect.DeepEqual(r.Spec.Users, other.Spec.Users) {
+	if SameAccounts(r.Spec.Users, other.Spec.Users) {
 		return nil
 	}
 	others := make(map[string]*api.User, len(other.Spec.Users))
@@ -216,7 +215,8 @@ func accountGrants(r, other *model.Reservation) (grants []model.Grant) {
 		others[u.Name] = &other.Spec.Users[i]
 	}
 	for i := range r.Spec.Users {
-		if u := &r.Spec.Users[i]; !reflect.DeepEqual(u, others[u.Name]) {
+		u := &r.Spec.Users[i]
+		if same := others[u.Name]; same == nil || !equalRequestedUsers(u, same) {
 			grants = append(grants, userGrants(r, u)...)
 		}
 	}

@@ -79,12 +79,18 @@ func (t *tx) attachNext(v *model.DataVolume, but string) {
 	}
 }
 
+// dataVolumeByCopySource is the key by which a data volume finds the copies that its store is making of it.
+func dataVolumeByCopySource(v *model.DataVolume) string {
+	if v.From == "" || v.GoneIndex != 0 {
+		return ""
+	}
+	return key(v.Location().Server(), v.From, v.ID)
+}
+
 // copyOf returns the data volume that one is being copied to.
 func (r reader) copyOf(v *model.DataVolume) (*model.DataVolume, bool) {
-	for c := range scan[model.DataVolume](r, tabDataVolumes, "host", key(v.Location().Server())) {
-		if c.From == v.ID && c.GoneIndex == 0 {
-			return c, true
-		}
+	for c := range scan(r, tabDataVolumes, "copiedFrom", key(v.Location().Server(), v.ID)) {
+		return c, true
 	}
 	return nil, false
 }

@@ -42,7 +42,18 @@ func HomeDiskID(reservation string) string { return homeDiskID(reservation) }
 
 func homeDiskID(reservation string) string {
 	sum := sha256.Sum256([]byte(reservation))
-	return ("h-" + hex.EncodeToString(sum[:]))[:dataVolumeIDMax]
+	return (homeDiskPrefix + hex.EncodeToString(sum[:]))[:dataVolumeIDMax]
+}
+
+const homeDiskPrefix = "h-"
+
+// hasHomeDiskID reports whether a volume has or had the id of a reservation's home disk. It computes that id, which is a
+// hash, only for volumes that could have it.
+func hasHomeDiskID(d *model.DataVolume, reservation string) bool {
+	if !strings.HasPrefix(d.ID, homeDiskPrefix) && len(d.Former) == 0 {
+		return false
+	}
+	return d.HasID(homeDiskID(reservation))
 }
 
 func isHomeDiskID(id string) bool { return strings.HasPrefix(id, "h-") }

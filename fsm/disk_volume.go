@@ -48,6 +48,7 @@ var _ = registerTable(tabDataVolumes, schema[model.DataVolume]{
 		{"removing", dataVolumeIfRemoving},
 		{"bookedUntil", dataVolumeByBookedUntil},
 		{"replaces", dataVolumeByReplaced},
+		{"copiedFrom", dataVolumeByCopySource},
 	},
 	books:  dataVolumeBookings,
 	checks: []func(*View) error{(*View).checkDataVolumes, (*View).checkPlugs, (*View).checkHomeDisks, (*View).checkDeleted},

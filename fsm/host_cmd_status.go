@@ -114,7 +114,12 @@ func (t *tx) touchFetchers(recipe, source string) {
 	for _, r := range t.ImageUsers(recipe) {
 		hosts = append(hosts, t.involved(r)...)
 	}
+	seen := map[string]bool{} // each host is in the list once for each of its clusters
 	for _, h := range hosts {
+		if seen[h] {
+			continue
+		}
+		seen[h] = true
 		if h == source || !t.hasWhole(h, img) {
 			t.touch(h)
 		}

@@ -83,7 +83,7 @@ func (r reader) GoesWith(res *model.Reservation, d *model.DataVolume) bool {
 	// A younger volume only has the name of a run's volume.
 	ofRun := res.HasRunVolume() && d.Named() && d.Name == res.Spec.HomeVolume() && !d.Created.After(res.Created)
 	ofNode := d.IsOldDisk() && d.LastUsedBy(res)
-	isOwn := ofRun || ofNode || d.HasID(homeDiskID(res.ID))
+	isOwn := ofRun || ofNode || hasHomeDiskID(d, res.ID)
 	return isOwn && d.Person == "" && sameOwner(d.Owner, r.OwnershipOf(res).Owner)
 }
 

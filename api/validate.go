@@ -110,17 +110,6 @@ const (
 	wantUser    = "1-31 of a-z, 0-9, '_' and '-', starting with a letter"
 )
 
-// systemUsers are accounts that images may hold; a user of the cluster must
-// not become one of them.
-var systemUsers = []string{
-	"root", "daemon", "bin", "sys", "sync", "games", "man", "lp", "mail", "news", "uucp", "proxy",
-	"www-data", "backup", "list", "irc", "gnats", "nobody", "messagebus", "sshd", "dnsmasq", "statd",
-	"munge", "slurm", "ganglia", "tftp", "ntp", "chrony", "polkitd", "tcpdump", "tss", "libvirt-qemu",
-	"adm", "tty", "disk", "kmem", "dialout", "fax", "voice", "cdrom", "floppy", "tape", "sudo", "audio",
-	"dip", "operator", "src", "shadow", "utmp", "video", "sasl", "plugdev", "staff", "users", "nogroup",
-	"input", "sgx", "kvm", "render", "crontab", "ssl-cert", "admin", "wheel",
-}
-
 // checker collects field errors, at most FieldErrorsMax.
 type checker struct {
 	errs   []FieldError
@@ -358,7 +347,7 @@ func isAccountName(name string) bool {
 // the name is right.
 func AccountFault(name string) string {
 	switch {
-	case slices.Contains(systemUsers, name) || strings.HasPrefix(name, "systemd-"):
+	case isSystemUser(name) || strings.HasPrefix(name, "systemd-"):
 		return "a name that is not the system's own"
 	case !isAccountName(name):
 		return wantUser

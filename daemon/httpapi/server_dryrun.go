@@ -100,7 +100,8 @@ func (s *Server) onCopy(operation string) http.Handler {
 type withoutBodySchemas struct{ huma.Registry }
 
 func (r withoutBodySchemas) Schema(t reflect.Type, allowRef bool, hint string) *huma.Schema {
-	if t.Kind() == reflect.Struct && t.PkgPath() == reflect.TypeFor[api.Spec]().PkgPath() {
+	isOfAPI := t.Kind() == reflect.Struct && t.PkgPath() == reflect.TypeFor[api.Spec]().PkgPath()
+	if isOfAPI || t == reflect.TypeFor[problem]() {
 		return &huma.Schema{Type: huma.TypeObject}
 	}
 	return r.Registry.Schema(t, allowRef, hint)

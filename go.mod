@@ -9,7 +9,6 @@ require (
 	github.com/CycloneDX/cyclonedx-go v0.12.0
 	github.com/KimMachineGun/automemlimit v1.0.2
 	github.com/arran4/golang-ical v0.3.8
-	github.com/boombuler/barcode v1.2.0
 	github.com/chromedp/cdproto v0.162.8
 	github.com/chromedp/chromedp v0.25.0
 	github.com/cilium/ebpf v0.22.0
@@ -43,6 +42,7 @@ require (
 	github.com/makiuchi-d/gozxing v0.1.1
 	github.com/mdlayher/netlink v1.11.2
 	github.com/miekg/dns v1.1.76
+	github.com/piglig/go-qr v1.1.0
 	github.com/pin/tftp/v3 v3.2.0
 	github.com/pkg/sftp v1.13.13
 	github.com/prometheus/client_golang v1.25.0

@@ -57,10 +57,11 @@ func TestReferenceSiteAndOthersGetNFSForTheirSizes(t *testing.T) {
 		workers          int
 		want             string
 	}{
-		"small nodes":        {small, small, 30, "map[max_connections:16384 threads:8]"},
-		"the reference site": {large, server, refsite.Workers, "map[default:4096 max_block_size:1048576 max_connections:16384 nconnect:8 threads:160]"},
-		"a small frontend":   {small, server, refsite.Workers, "map[default:4096 max_connections:16384 threads:16]"},
-		"a thousand workers": {large, server, 1000, "map[default:4096 max_block_size:1048576 max_connections:16384 nconnect:2 threads:256]"},
+		"small nodes":          {small, small, 30, "map[default:4096 max_block_size:1048576 max_connections:16384 threads:8]"},
+		"little memory a core": {small, Node{CPUs: 2, MemoryMiB: 256}, 2, "map[default:1024 max_block_size:1048576 max_connections:16384 threads:8]"},
+		"the reference site":   {large, server, refsite.Workers, "map[default:4096 max_block_size:1048576 max_connections:16384 nconnect:8 threads:160]"},
+		"a small frontend":     {small, server, refsite.Workers, "map[default:4096 max_block_size:1048576 max_connections:16384 threads:16]"},
+		"a thousand workers":   {large, server, 1000, "map[default:4096 max_block_size:1048576 max_connections:16384 nconnect:2 threads:256]"},
 	} {
 		if got := fmt.Sprint(nfsSettings(t, c.frontend, c.worker, c.workers)); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)

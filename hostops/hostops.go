@@ -202,6 +202,8 @@ type TestGuests interface {
 type GuestCommand struct {
 	Args  []string // absolute path first
 	Stdin []byte   // at most GuestInputBytesMax
+	// Prompt says that somebody waits for the end of a command that may sleep for long. The driver notices it sooner.
+	Prompt bool
 }
 
 // GuestInputBytesMax bounds what goes into a command in a guest. It has room for the files of all accounts.

@@ -146,6 +146,7 @@ type Agent struct {
 	cfg         Config
 	log         *slog.Logger
 	wake        chan struct{}
+	queuesWake  chan struct{} // wakes followQueues
 	answered    chan struct{} // see sendHoldings
 	runsChanged chan struct{} // see followRuns
 
@@ -242,7 +243,7 @@ func New(cfg Config) (*Agent, error) {
 		cfg.Files = hostFiles{cfg.DataDir}
 	}
 	a := &Agent{
-		cfg: cfg, log: cfg.Log, wake: make(chan struct{}, 1), answered: make(chan struct{}, 1),
+		cfg: cfg, log: cfg.Log, wake: make(chan struct{}, 1), queuesWake: make(chan struct{}, 1), answered: make(chan struct{}, 1),
 		steps: map[string]*step{}, netted: map[int]string{}, served: map[string]string{},
 		ranAt: map[string]time.Time{}, ready: map[string]time.Time{}, vouched: map[string]time.Time{}, began: time.Now(), sight: sight{at: time.Now()}, drains: map[string]*drainState{}, rivals: map[string]rivalState{},
 		offers: map[string]*offer{}, pauses: map[hostops.LeasedNode]migrationPause{},
@@ -403,6 +404,9 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 		drifts: a.drift.nodes, traffic: a.traffic, comparisons: a.comparisons, inventories: a.inventories, testsGuests: a.cfg.TestGuests != nil, testGuest: a.testGuest,
 	}
 	acts := diff(input)
+	if len(a.queues) > 0 {
+		pause.Wake(a.queuesWake)
+	}
 	if live {
 		if err := a.keepBack(as, kept, acts); err != nil {
 			a.mu.Unlock()

@@ -70,9 +70,14 @@ func absent(err error) bool {
 // inGuest runs a program in a node; one that does not succeed is an error, with
 // the last line it said. What it printed comes in any case.
 func (a *Agent) inGuest(ctx context.Context, n model.NodeWork, stdin []byte, args ...string) (string, error) {
-	res, err := a.cfg.Guests.Run(ctx, n.Reservation, n.Node, n.Generation, hostops.GuestCommand{Args: args, Stdin: stdin})
+	return a.runInGuest(ctx, n, hostops.GuestCommand{Args: args, Stdin: stdin})
+}
+
+// runInGuest is inGuest for a whole command.
+func (a *Agent) runInGuest(ctx context.Context, n model.NodeWork, c hostops.GuestCommand) (string, error) {
+	res, err := a.cfg.Guests.Run(ctx, n.Reservation, n.Node, n.Generation, c)
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		err = fmt.Errorf("the node has not finished %s in time", args[0])
+		err = fmt.Errorf("the node has not finished %s in time", c.Args[0])
 	}
 	if err != nil {
 		return "", &runError{err}
@@ -80,7 +85,7 @@ func (a *Agent) inGuest(ctx context.Context, n model.NodeWork, stdin []byte, arg
 	out := string(res.Stdout)
 	if res.Exit != 0 {
 		said := strings.TrimSpace(string(res.Stderr))
-		return out, &exitError{args[0], res.Exit, words(said[strings.LastIndexByte(said, '\n')+1:])}
+		return out, &exitError{c.Args[0], res.Exit, words(said[strings.LastIndexByte(said, '\n')+1:])}
 	}
 	return out, nil
 }

@@ -48,7 +48,7 @@ func (a *Agent) runProbes(ctx context.Context) {
 		probe(compareSoon, func() time.Duration { return a.probeSchedulers(ctx, running.Go) })
 	}
 	if a.cfg.Guests != nil {
-		probe(queueEvery, func() time.Duration { return a.probeQueues(ctx, running.Go) })
+		running.Go(func() { a.followQueues(ctx, running.Go) })
 		running.Go(func() { a.followRuns(ctx, running.Go) })
 	}
 }

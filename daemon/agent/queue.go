@@ -11,6 +11,7 @@ import (
 	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/internal/jobqueue"
+	"vcn/internal/pause"
 	"vcn/rolls/guestapi"
 )
 
@@ -23,6 +24,9 @@ const (
 	queueEvery   = 3 * time.Second
 	queueRest    = 2
 	queueRestMax = 10 * time.Second
+	// queueCredit is how far the questions to a calm frontend may run ahead of that pace. So the first job that has to
+	// wait is seen at once, even if another one has just been submitted.
+	queueCredit = 3 * queueEvery
 	// queueHooksMax is generous, because on a slow frontend a question that is cut off has only taken the processor.
 	queueHooksMax = time.Minute
 	queueGrace    = 30 * time.Second // beyond the time that a program in the frontend is given
@@ -46,22 +50,31 @@ type queueState struct {
 	mark    string               // what guestapi.QueueWait printed before the last answer
 	calm    bool                 // it has neither waiting jobs nor extra workers
 	next    time.Time            // when to ask again
+	paced   time.Time            // when to ask again without queueCredit
 	failing time.Time            // since when questions fail
 	text    string               // for the report
 	free    map[string]time.Time // since when each extra worker has had no job
 	out     map[string]time.Time // since when each worker has been out of service
 }
 
+// followQueues asks each frontend as soon as it is due, until ctx ends. Each answer and each look of the loop wakes it.
+func (a *Agent) followQueues(ctx context.Context, start func(ask func())) {
+	for ctx.Err() == nil {
+		select {
+		case <-time.After(a.probeQueues(ctx, start)):
+		case <-a.queuesWake:
+		case <-ctx.Done():
+		}
+	}
+}
+
 // probeQueues hands start a question for each frontend that is due. It returns the pause before the next round.
 func (a *Agent) probeQueues(ctx context.Context, start func(ask func())) time.Duration {
-	due, some := a.queuesDue()
+	due, wait := a.queuesDue()
 	for _, n := range due {
 		start(func() { a.askQueue(ctx, n) })
 	}
-	if !some {
-		return resyncEvery
-	}
-	return queueEvery / 6
+	return wait
 }
 
 // LookAtQueues asks the frontends that are due, one after the other. Whoever calls it instead of Run drives time, as with Look.
@@ -69,23 +82,30 @@ func (a *Agent) LookAtQueues(ctx context.Context) {
 	a.probeQueues(ctx, func(ask func()) { ask() })
 }
 
-// queuesDue returns the frontends to ask now, and whether this host has any with a queue to follow.
-func (a *Agent) queuesDue() (due []model.NodeWork, some bool) {
+// queuesDue returns the frontends to ask now, and the time until the next of the others is due.
+func (a *Agent) queuesDue() (due []model.NodeWork, wait time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	wait = resyncIdle
 	here := map[hostops.LeasedNode]bool{}
 	for _, n := range a.assign.Nodes {
 		if c := a.assign.Clusters[n.Reservation]; !n.Frontend || !hasQueueToFollow(c) || c.Opening {
 			continue
 		}
 		here[leasedNode(n)] = true
-		if q := a.queues[leasedNode(n)]; q.ready && askable(n) && !q.asking && !q.next.After(time.Now()) {
-			q.asking, due = true, append(due, n)
-			a.queues[leasedNode(n)] = q
+		q := a.queues[leasedNode(n)]
+		if !q.ready || !askable(n) || q.asking {
+			continue
 		}
+		if left := time.Until(q.next); left > 0 {
+			wait = min(wait, left)
+			continue
+		}
+		q.asking, due = true, append(due, n)
+		a.queues[leasedNode(n)] = q
 	}
 	maps.DeleteFunc(a.queues, func(n hostops.LeasedNode, q queueState) bool { return !here[n] && !q.asking })
-	return due, len(here) > 0
+	return due, wait
 }
 
 // hasQueueToFollow is also true of a cluster that has lost its upTo, while the workers of open-ended jobs need prolonging.
@@ -119,7 +139,8 @@ func (a *Agent) awaitQueue(ctx context.Context, n model.NodeWork) (mark string, 
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait+queueGrace)
 	defer cancel()
-	out, err := a.inGuest(ctx, n, nil, guestapi.QueueWait.Path(), fmt.Sprint(wait.Seconds()), cmp.Or(q.mark, "none"))
+	args := []string{guestapi.QueueWait.Path(), fmt.Sprint(wait.Seconds()), cmp.Or(q.mark, "none")}
+	out, err := a.runInGuest(ctx, n, hostops.GuestCommand{Args: args, Prompt: true})
 	return words(out), absent(err) || err == nil && out == ""
 }
 
@@ -143,12 +164,24 @@ func (a *Agent) askQueue(ctx context.Context, n model.NodeWork) {
 		now = now.withoutAnswer(began, time.Now())
 		a.log.Debug("cannot ask for the queue", "reservation", n.Reservation, "err", err)
 	}
-	took := time.Since(began)
 	now.ready, now.asking, now.polled = was.ready, false, polled
-	now.next = began.Add(max(queueEvery, took+min(queueRest*took, queueRestMax)))
+	now.pace(was.paced, began, time.Since(began))
 	if a.queues[leasedNode(n)] = now; now.text != was.text {
 		a.poke()
 	}
+	pause.Wake(a.queuesWake)
+}
+
+// pace sets when to ask again after a question. before is the value of paced from the previous one.
+func (s *queueState) pace(before, began time.Time, took time.Duration) {
+	gap := max(queueEvery, took+min(queueRest*took, queueRestMax))
+	if s.calm && !s.polled {
+		s.paced = model.Latest(before, began).Add(gap)
+		s.next = s.paced.Add(-queueCredit)
+		return
+	}
+	s.next = began.Add(gap)
+	s.paced = model.Latest(before, s.next)
 }
 
 // withoutAnswer returns what is known after a question has failed.

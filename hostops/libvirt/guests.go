@@ -29,6 +29,8 @@ const (
 	guestPollMax = time.Second
 	// A command that has run for guestWaits mostly sleeps, and each look wakes its node. It gets half as many.
 	guestWaits = 20 * time.Second
+	// guestPollPrompt is the longest pause for a command with Prompt.
+	guestPollPrompt = time.Second
 	// agentMisses is how many looks in a row an agent may leave unanswered: an
 	// emulated guest that boots or works hard is slow.
 	agentMisses = 3
@@ -168,9 +170,7 @@ func (d *Driver) execOne(ctx context.Context, ask agent, c hostops.GuestCommand)
 		if !pause.For(ctx, wait) {
 			return hostops.GuestResult{}, ctx.Err()
 		}
-		if wait = min(wait*3/2, guestPollMax); time.Since(began) > guestWaits {
-			wait = 2 * guestPollMax
-		}
+		wait = nextLook(wait, time.Since(began), c.Prompt)
 		answer, err := ask(ctx, status, agentCallMax)
 		if err != nil {
 			err = agentError(err)
@@ -185,6 +185,17 @@ func (d *Driver) execOne(ctx context.Context, ask agent, c hostops.GuestCommand)
 			return res, err
 		}
 	}
+}
+
+// nextLook returns the pause before the next look at a command that has run for some time.
+func nextLook(last, ran time.Duration, prompt bool) time.Duration {
+	switch {
+	case prompt:
+		return min(last*3/2, guestPollPrompt)
+	case ran > guestWaits:
+		return 2 * guestPollMax
+	}
+	return min(last*3/2, guestPollMax)
 }
 
 // paced bounds how many exchanges go on at once.

@@ -50,7 +50,7 @@ func (d *Daemon) build() error {
 		Applier: d.node, State: d.state, Members: controlMembers{d.node}, Catalog: d.catalog, Changed: d.members, Packages: d.machine.Archive, Sizes: d.machine.Archive.Sizes, Installed: d.machine.Archive.Installed,
 		Verify: d.node.VerifyLeader, Backups: d.backupLister(), ForgetBackups: d.repository().Forget, Issuer: d.cfg.Login.Provider.Issuer,
 		LiveHosts: true, HostFault: controlMembers{d.node}.hostFault, AskCeph: d.askCeph(), ImagePackages: d.packagesOnHosts,
-		PruneBackups: d.repository().Prune, PruneBackupsFully: d.pruneFully, CheckBackups: d.checkBackups, OperatorMail: d.cfg.Notify.OperatorMail, BuildAhead: d.entriesToBuild(),
+		PruneBackups: d.repository().Prune, PruneBackupsFully: d.pruneFully, CheckBackups: d.checkBackups, OperatorMail: d.cfg.Notify.OperatorMail, BuildAhead: d.buildAhead(),
 		Errors: control.Errors{
 			NotLeader: func(err error) bool {
 				return errors.Is(err, cluster.ErrNotLeader) || errors.Is(err, cluster.ErrNoLeader)

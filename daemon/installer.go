@@ -51,8 +51,9 @@ func (d *Daemon) openInstaller() error {
 func newHostConfig(c config.Config, r api.InstallRequest, address string) (string, error) {
 	n := config.Config{
 		Name: r.Name, Address: address, Classes: r.Classes, Initiator: c.Initiator, Nodes: c.Nodes,
-		Network: config.Network{Driver: c.Network.Driver, MTU: c.Network.MTU, Underlay: netboot.UnderlayLink(r)},
-		Raft:    config.Raft{Voters: c.Raft.Voters, DeadAfter: c.Raft.DeadAfter},
+		Network:   config.Network{Driver: c.Network.Driver, MTU: c.Network.MTU, Underlay: netboot.UnderlayLink(r)},
+		Raft:      config.Raft{Voters: c.Raft.Voters, DeadAfter: c.Raft.DeadAfter},
+		Catalogue: config.Catalogue{BuildImages: c.Catalogue.BuildImages},
 	}
 	if slices.Contains(r.Classes, api.ClassGateway) {
 		n.Network.PublicBridge = netboot.PublicBridge

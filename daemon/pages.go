@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"vcn/api"
+	"vcn/daemon/control"
 	"vcn/daemon/webui"
 )
 
@@ -26,11 +26,13 @@ func (d *Daemon) readCatalogue() {
 	}
 }
 
-func (d *Daemon) entriesToBuild() []api.CatalogueEntry {
-	if !d.cfg.Catalogue.BuildImages {
+// buildAhead translates catalogue.buildImages for the leader.
+func (d *Daemon) buildAhead() *control.BuildAhead {
+	chosen := d.cfg.Catalogue.BuildImages
+	if chosen != nil && !*chosen {
 		return nil
 	}
-	return d.blueprints
+	return &control.BuildAhead{Entries: d.blueprints, AtOnce: chosen != nil}
 }
 
 // sharedFiles returns a directory that comes with vcnd: in a build it is beside vcnd, and

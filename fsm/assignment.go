@@ -260,7 +260,7 @@ func (w *work) builds() {
 	for img := range scan[model.Image](w.reader, tabImages, "id", "") {
 		if img.Builder == w.self && img.Digest == "" {
 			work := w.need(img.Recipe, false)
-			work.Build, work.Project, work.Unless = true, img.Project, img.Unless
+			work.Build, work.Project, work.Unless, work.Ahead = true, img.Project, img.Unless, img.Ahead
 		}
 		if img.Imported != nil && slices.Contains(img.Imported.Keepers, w.self) {
 			w.need(img.Recipe, false)

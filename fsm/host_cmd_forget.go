@@ -106,6 +106,7 @@ func (t *tx) loseImages() {
 		}
 		img := *old
 		img.Digest, img.SizeBytes, img.State, img.Message, img.Builder, img.Wanted = "", 0, model.ImageWanted, "", "", t.now
+		img.Ahead = img.Ahead && !t.imageInDemand(img.Recipe)
 		t.put(tabImages, &img)
 		t.imageChanged(img.Recipe)
 	}

@@ -32,6 +32,7 @@ func (c ImageAssign) apply(t *tx) error {
 		return fmt.Errorf("image %q is built: %w", c.Recipe, ErrState)
 	}
 	img := *old
+	img.Ahead = old.PendingAhead() // a built image is assigned again only if somebody needs it
 	img.Digest, img.SizeBytes = "", 0
 	img.Builder = c.Builder
 	if c.Builder != "" || img.State != model.ImageFailed {

@@ -22,6 +22,8 @@ type ImageWant struct {
 	Unchecked string `json:",omitempty"`
 	// Project is who asks, for a reservation or as a trial; empty for an operator or the leader.
 	Project string `json:",omitempty"`
+	// Ahead says that the leader asks in advance, and that nobody waits for the image.
+	Ahead bool `json:",omitzero"`
 }
 
 // ErrBuilds refuses an image for a project that has BuildsMax builds open.
@@ -69,6 +71,7 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 		img.Lasting = false
 		t.touchHosts()
 	}
+	promoted := !c.Ahead && t.promoteBuild(&img)
 	named := img.Appliance == ""
 	if named {
 		img.Appliance, img.Rolls, img.Packages, img.Message = c.Appliance, c.Rolls, c.Packages, clip(c.Unchecked)
@@ -79,7 +82,7 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 		if err := t.checkBuilds(c.Project); err != nil {
 			return err
 		}
-		img.Project = c.Project
+		img.Project, img.Ahead = c.Project, c.Ahead && !t.imageInDemand(c.Recipe)
 		img.Builder, img.State, img.Message, img.Lasting = c.Builder, model.ImageWanted, clip(c.Unchecked), false
 		img.Output = ""
 		t.touch(c.Builder)
@@ -88,7 +91,8 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 	if !booked || assigned || named || back {
 		img.Booked = booked
 	}
-	if had && !assigned && !named && !back && !asker && img.Booked == old.Booked {
+	changed := assigned || named || back || asker || promoted
+	if had && !changed && img.Booked == old.Booked {
 		return nil // as most bookings find it
 	}
 	t.put(tabImages, &img)

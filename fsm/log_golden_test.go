@@ -58,7 +58,7 @@ func samples() []Command {
 		Conditions: []api.Condition{{Type: "degraded", Message: "m", Since: at}},
 		Phases:     []api.Phase{{Name: "images", Start: at, End: &at, Note: "n"}}, Modified: 9, Metered: at,
 		Periods: []model.Period{{Start: at, End: at, Reason: "why", PlannedStart: at, PlannedEnd: at, Ran: model.Ran{Seconds: 1, NodeSeconds: 2, CPUSeconds: 3, MemoryMiBSeconds: 4}, Counted: at, Size: model.Size{Nodes: 1, CPUs: 2, MemoryBytes: 3}}}}
-	want := ImageWant{Recipe: "rec", Appliance: "frontend", OS: "debian-13", Rolls: []string{"base@1"}, Packages: []string{"gfortran"}, Builder: "a", Unchecked: "why", Project: "studio", Edition: "2026-12-01T00:00:00Z", First: "rec-0"}
+	want := ImageWant{Recipe: "rec", Appliance: "frontend", OS: "debian-13", Rolls: []string{"base@1"}, Packages: []string{"gfortran"}, Builder: "a", Unchecked: "why", Project: "studio", Edition: "2026-12-01T00:00:00Z", First: "rec-0", Ahead: true}
 	host := testHost("a", api.ClassGateway, api.ClassStorage)
 	host.FailureDomain, host.Network, host.Version, host.Registered = "rack1", "vlan", "0.1", at
 	host.VolumeDriver, host.TargetEngine, host.Initiator = "lvm", "lio", "kernel"

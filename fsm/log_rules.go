@@ -154,6 +154,7 @@ const (
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 
+	BuildsAhead    // the leader asks for images that nobody waits for, and hosts build them at low priority
 	ScalingNotes   // a cluster records why each kind of job waits, which jobs are cut off, and which workers have failed
 	sharedAccounts // a snapshot has equal accounts of one course once
 )

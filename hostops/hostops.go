@@ -273,6 +273,9 @@ type BuildSpec struct {
 	// Unless is an earlier edition, which need not be here. If the new one would have the same packages and programs,
 	// the build ends with ErrUnchanged.
 	Unless Edition
+	// Ahead says that nobody waits for the image. The build then runs at low priority. It fails unless the host has
+	// plenty of disk space and can read its package sources.
+	Ahead bool
 }
 
 // Edition names an image by the digests of its recipe and of its lock.

@@ -148,7 +148,7 @@ func buildImage(w model.ImageWork) runFunc {
 		if got := r.Digest(); got != w.Recipe {
 			return fmt.Errorf("build image %s: this host's rolls make %s: its version of vcnd differs from the leader's", w.Recipe, got)
 		}
-		if _, err := a.cfg.Images.Build(ctx, hostops.BuildSpec{Recipe: r, Unless: hostops.Edition(w.Unless)}, progress); err != nil {
+		if _, err := a.cfg.Images.Build(ctx, hostops.BuildSpec{Recipe: r, Unless: hostops.Edition(w.Unless), Ahead: w.Ahead}, progress); err != nil {
 			return fmt.Errorf("build image %s: %w", w.Recipe, err)
 		}
 		return nil

@@ -333,6 +333,7 @@ func nodeWaits(in diffInput, n model.NodeWork) string {
 func diffImages(in diffInput) []action {
 	var acts []action
 	covered := map[string]bool{} // digests that an assigned image reports
+	awaited := slices.ContainsFunc(in.assign.Images, func(w model.ImageWork) bool { return w.Build && !w.Ahead })
 	for _, w := range in.assign.Images {
 		act := action{key: imageKey(w.Recipe), object: model.Object{Kind: model.KindImage, ID: w.Recipe, State: model.ObjReady}}
 		digestHere := w.Digest
@@ -347,8 +348,15 @@ func diffImages(in diffInput) []action {
 			if w.Build { // until the state has learnt of the image
 				act.object.Output = im.Manifest.Output
 			}
+		case w.Ahead && awaited:
+			act.overtakes = true // it ends the build, if that runs
+			act.object.State, act.object.Message = model.ObjWorking, hostops.BuildWaits
+		case w.Ahead:
+			act.what, act.run, act.pool = "build image ahead", buildImage(w), buildSteps
+			act.object.State, act.object.Message = model.ObjWorking, "starting"
 		case w.Build:
 			act.what, act.run, act.pool, act.project = "build image", buildImage(w), buildSteps, w.Project
+			act.overtakes = true // a build ahead of the same image begins again, because its programs have low priority
 			act.object.State, act.object.Message = model.ObjWorking, "starting"
 		case w.Digest == "":
 			act.object.State, act.object.Message = model.ObjWaiting, "another host builds it"

@@ -88,6 +88,46 @@ func TestBuildsThatWaitSaySoKeepNoDiskWaitingAndCanBeDropped(t *testing.T) {
 	})
 }
 
+func TestABuildAheadKeepsNoOtherBuildWaiting(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(as *model.Assignment, both []model.ImageWork)
+		built  int
+	}{
+		"another image is needed": {func(as *model.Assignment, both []model.ImageWork) { as.Images = append(as.Images, both[1]) }, 1},
+		"its image is needed":     {func(as *model.Assignment, both []model.ImageWork) { as.Images = both[:1] }, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRig(t, fake.Config{})
+				r.host.Hang("Images.Build", 1)
+				r.start()
+				defer r.end()
+				isBuilt := func(w model.ImageWork) func() bool {
+					return func() bool {
+						return r.images(func(o model.Object) bool { return o.ID == w.Recipe && o.State == model.ObjReady }) == 1
+					}
+				}
+				as := r.builds(2)
+				both, ahead := as.Images, as.Images[0]
+				ahead.Ahead = true
+				as.Images = []model.ImageWork{ahead}
+				r.peer.set(as)
+				time.Sleep(time.Minute)
+				as.Version++
+				c.change(&as, both)
+				r.peer.set(as)
+				time.Sleep(time.Second)
+				if !isBuilt(both[c.built])() {
+					t.Fatal("the image that is needed waits for the build ahead")
+				}
+				as.Version, as.Images = as.Version+1, []model.ImageWork{ahead}
+				r.peer.set(as)
+				r.await("the build ahead to go on", isBuilt(ahead))
+			})
+		})
+	}
+}
+
 func TestALastingFailureOfABuildIsReportedAsOneAndRests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, fake.Config{})

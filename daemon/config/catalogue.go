@@ -19,8 +19,9 @@ type Catalogue struct {
 	// comment describes it; default: none.
 	Add  []string `json:"add,omitempty"`
 	Hide []string `json:"hide,omitempty"` // some of notebook, r, gpu, mpi, standing-queue and course; default: none
-	// BuildImages has the images of all entries built ahead, and kept; default: the first booking builds them.
-	BuildImages bool `json:"buildImages,omitempty"`
+	// BuildImages says whether the images of all entries, and that for access to files, are built ahead and kept. With
+	// true the builds begin at once. With false the first booking builds them; default: they are built while the site is idle.
+	BuildImages *bool `json:"buildImages,omitempty"`
 }
 
 func (c Catalogue) check(bad func(field string, value any, want string)) {

@@ -3,7 +3,6 @@ package control
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -17,34 +16,26 @@ import (
 // take a look at all reservations.
 const ageingEvery = time.Hour
 
-// catalogueRetry is how soon the images of the catalogue are asked for again. At first no host may be able to build.
-const catalogueRetry = 5 * time.Minute
-
 // renewSoftware is the round of the task "ageing". It replaces old images, and rolls that must not be used any more.
 func (c *Control) renewSoftware(ctx context.Context, v *fsm.View) (Next, error) {
-	next, err := c.ageImages(ctx, v)
-	return next, errors.Join(err, c.fixNotebooks(ctx, v))
+	c.ageImages(ctx, v)
+	return Next{Poll: ageingEvery}, c.fixNotebooks(ctx, v)
 }
 
 // ageImages has hosts remove the images that nobody needs any more, and has stale images built anew.
 // New disks are cloned from the old ones until that is done.
-func (c *Control) ageImages(ctx context.Context, v *fsm.View) (Next, error) {
-	now := c.now()
-	kept, err := c.wantCatalogueImages(ctx, v)
+func (c *Control) ageImages(ctx context.Context, v *fsm.View) {
+	now, kept := c.now(), recipesOf(c.imagesAhead(v))
 	isKept := func(img model.Image) bool {
 		return slices.Contains(kept, cmp.Or(img.First, img.Recipe)) && v.LatestImage(img.Recipe) == img.Recipe
 	}
 	c.applyToImages(ctx, retirements(v, now, func(img model.Image) bool { return !isKept(img) }))
-	for _, img := range stale(v, now, kept...) {
+	for _, img := range stale(v, now) {
 		a := &plan.Images{OS: cmp.Or(img.OS, api.OSDebian12), Rolls: img.Rolls, Packages: img.Packages, Appliances: []string{img.Appliance}, Fresh: true}
 		if _, err := c.commitAsk(ctx, request{}, a); err != nil && ctx.Err() == nil {
 			c.cfg.Log.Warn("an image is old and cannot be built anew now", "appliance", img.Appliance, "rolls", img.Rolls, "err", err)
 		}
 	}
-	if err != nil {
-		return Next{Poll: catalogueRetry}, err
-	}
-	return Next{Poll: ageingEvery}, nil
 }
 
 // retirements returns a command for each of some images that nobody needs any more.
@@ -59,29 +50,37 @@ func retirements(v *fsm.View, now time.Time, among func(model.Image) bool) (out 
 }
 
 // stale lists the first editions of images whose latest edition is older than the policy allows,
-// and from which a reservation has or will have disks, or whose recipes are kept.
-func stale(v *fsm.View, now time.Time, kept ...string) []model.Image {
+// and from which a reservation has or will have disks.
+func stale(v *fsm.View, now time.Time) []model.Image {
 	m, _ := v.Meta()
-	age := m.Policy.FreshImages
-	if age == 0 {
+	if m.Policy.FreshImages == 0 {
 		return nil
 	}
-	var old []model.Image
-	for _, img := range v.Images() {
-		last := img
-		if all := v.Editions(img.Recipe); len(all) > 0 {
-			last = all[len(all)-1]
-		}
-		underWay := last.State != model.ImageReady && last.Builder != ""
-		if img.First == "" && img.Appliance != "" && img.State == model.ImageReady && !underWay && now.Sub(last.Wanted) >= age {
-			old = append(old, img)
-		}
-	}
+	old := slices.DeleteFunc(v.Images(), func(img model.Image) bool { return !isOlder(v, &img, now, m.Policy.FreshImages) })
 	if len(old) == 0 {
 		return nil
 	}
+	used := recipesInUse(v)
+	return slices.DeleteFunc(old, func(img model.Image) bool { return !used[img.Recipe] })
+}
+
+// isOlder reports whether img is a built first edition whose latest edition has reached an age, and is not being built.
+func isOlder(v *fsm.View, img *model.Image, now time.Time, age time.Duration) bool {
+	if img.First != "" || img.Appliance == "" || img.State != model.ImageReady {
+		return false
+	}
+	last := *img
+	if all := v.Editions(img.Recipe); len(all) > 0 {
+		last = all[len(all)-1]
+	}
+	underWay := last.State != model.ImageReady && last.Builder != ""
+	return !underWay && now.Sub(last.Wanted) >= age
+}
+
+// recipesInUse returns the recipes that live reservations name.
+func recipesInUse(v *fsm.View) map[string]bool {
 	used := map[string]bool{}
-	for _, r := range v.Reservations(fsm.ReservationFilter{}) {
+	for r := range v.EachReservation() {
 		if !r.Live() {
 			continue
 		}
@@ -89,5 +88,5 @@ func stale(v *fsm.View, now time.Time, kept ...string) []model.Image {
 			used[recipe] = true
 		}
 	}
-	return slices.DeleteFunc(old, func(img model.Image) bool { return !used[img.Recipe] && !slices.Contains(kept, img.Recipe) })
+	return used
 }

@@ -37,6 +37,7 @@ type buildWatch struct {
 	builder     string
 	tries       int
 	tried       []string
+	ahead       bool // the tries were those of a build ahead, and do not count for an ordinary one
 }
 
 // buildTask decides who builds images.
@@ -72,8 +73,8 @@ func (g *buildTask) look(v *fsm.View, now time.Time) []fsm.Command {
 		}
 		live[img.Recipe] = true
 		w := g.watched[img.Recipe]
-		if w == nil {
-			w = &buildWatch{builder: img.Builder, tries: 1, tried: []string{img.Builder}}
+		if w == nil || w.ahead != img.Ahead {
+			w = &buildWatch{builder: img.Builder, tries: 1, tried: []string{img.Builder}, ahead: img.Ahead}
 			g.watched[img.Recipe] = w
 		}
 		if img.Builder != w.builder {

@@ -1,34 +1,13 @@
 package control_test
 
 import (
-	"slices"
 	"testing"
 	"time"
 
 	"vcn/api"
-	"vcn/api/blueprint"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
-
-func TestImagesOfTheCatalogueAreBuiltAheadAndStay(t *testing.T) {
-	now := time.Now()
-	r := controltest.New(t, controltest.Options{BuildAhead: blueprint.Catalogue(), Now: func() time.Time { return now }})
-	for _, task := range r.Control.Begin(t.Context()) {
-		for round := 0; task.Name == "ageing" && round < 3; round++ {
-			now = now.AddDate(0, 0, 40)
-			task.Round(t.Context())
-			r.Settle()
-			kept := slices.DeleteFunc(r.FSM.View().Images(), func(img model.Image) bool {
-				return img.Retired || img.State != model.ImageReady || r.FSM.View().LatestImage(img.Recipe) != img.Recipe
-			})
-			if len(kept) != 8 { // a course has the images of the notebook, and no host has a GPU
-				t.Fatalf("round %d: the images are %+v", round, kept)
-			}
-		}
-	}
-}
 
 func TestTheOverviewOfThePastHasAClusterThatHasEnded(t *testing.T) {
 	began := time.Now()

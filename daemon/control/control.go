@@ -98,8 +98,8 @@ type Config struct {
 	// MailLink, no personal link is mailed.
 	Site     string
 	MailLink LinkMailer
-	// BuildAhead are the entries of the catalogue whose images are built before anybody books them.
-	BuildAhead []api.CatalogueEntry
+	// BuildAhead says which images are built before anybody books them. If it is nil, none are.
+	BuildAhead *BuildAhead
 	// Packages knows the Debian packages there are. Without it they are not checked.
 	Packages plan.Packages
 	// Installed returns how many bytes the packages of an image take. Without it disks are not checked.

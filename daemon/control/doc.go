@@ -26,7 +26,7 @@
 //	   losses       volumes of forgotten hosts        ──▶ VolumeRefill, LossNote
 //	   reprieves    data that expires is out of reach ──▶ DataReprieve
 //	   purges       a store lacks disk space          ──▶ VolumeDelete, TransferCancel
-//	   builds       builders that are stuck or dead   ──▶ ImageAssign, ImageKeep, ReservationFail
+//	   builds, ahead  builders are stuck or dead; the site is idle  ──▶ ImageAssign, ImageKeep, ReservationFail, ImageWant
 //	   ageing       images or booked rolls are old    ──▶ ImageWant, ImageRetire, ReservationChange
 //	   updates, patching  the mirror or nodes have updates  ──▶ ImageUpdatesNote, ImageCheck, PatchStep
 //	   accounts, sessions  roles, profiles and requests of people  ──▶ AccountsFollow, SessionsUse

@@ -16,6 +16,9 @@ import (
 	"vcn/internal/caller"
 )
 
+// checkRetry is how soon the check of an image is asked for again after a refusal.
+const checkRetry = 5 * time.Minute
+
 // patchTask has images checked against the mirror, and nodes renewed that lack updates.
 type patchTask struct {
 	c    *Control
@@ -56,7 +59,7 @@ func (t *patchTask) round(ctx context.Context, v *fsm.View) (next Next, err erro
 
 func (t *patchTask) checkImages(ctx context.Context, v *fsm.View, pace model.PatchPace) {
 	for _, img := range plan.ImagesToCheck(v, t.last) {
-		if t.last.Sub(t.refused[img.Recipe]) < min(pace.Check(), catalogueRetry) {
+		if t.last.Sub(t.refused[img.Recipe]) < min(pace.Check(), checkRetry) {
 			continue
 		}
 		delete(t.refused, img.Recipe)

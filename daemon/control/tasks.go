@@ -66,6 +66,10 @@ func (c *Control) tasks() []*Task {
 		{Name: "tell", wakes: tell.wakes, round: tell.round, inShutdown: true},
 		{Name: "linkmail", wakes: links.wakes, round: links.round, inShutdown: true},
 	}
+	if c.cfg.BuildAhead != nil {
+		ahead := &aheadTask{c: c, busyAt: c.now(), asked: map[string]time.Time{}}
+		all = append(all, &Task{Name: "ahead", wakes: onNoChange, round: ahead.round})
+	}
 	for _, t := range all {
 		if t.c = c; t.Gossip {
 			t.changed = c.cfg.Changed

@@ -91,6 +91,9 @@ func newHost(o Options) (*host, error) {
 	if n := &h.c.Notify; len(n.MailCommand) == 0 { // mails are appended to a file
 		n.MailCommand, n.MailFrom = []string{"/bin/sh", "-c", `cat >>"$0"`, h.path("mails")}, "vcn@dev.invalid"
 	}
+	if h.c.Catalogue.BuildImages == nil { // a trial must not fetch gigabytes unasked
+		h.c.Catalogue.BuildImages = new(false)
+	}
 	if o.Cache != "" {
 		h.c.Images.Dir, h.c.Images.Cache = filepath.Join(o.Cache, "images"), filepath.Join(o.Cache, "cache")
 	}

@@ -167,6 +167,18 @@ func TestAFailedImageIsFoundAndItsRollsStayOutOfTheStatus(t *testing.T) {
 	}
 }
 
+func TestAFailedBuildAheadIsNoFinding(t *testing.T) {
+	for _, lasting := range []bool{false, true} {
+		rig := controltest.New(t, controltest.Options{})
+		host := controltest.HostID(0)
+		rig.Apply(fsm.ImageWant{Recipe: "recipe", Appliance: api.FrontendName, Builder: host, Ahead: true})
+		rig.Apply(fsm.HostReport{Host: host, Objects: []model.Object{{Kind: model.KindImage, ID: "recipe", State: model.ObjFailed, Message: "no room", Lasting: lasting}}})
+		if got := doctor.Examine(well(rig)); len(got.Findings)+len(got.Warnings) > 0 {
+			t.Errorf("it finds %+v", got)
+		}
+	}
+}
+
 func TestAForgottenHostIsNotToBeStarted(t *testing.T) {
 	rig := controltest.New(t, controltest.Options{})
 	who := caller.Caller{Token: "op", Name: "operator", Project: "studio"}

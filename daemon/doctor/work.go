@@ -31,6 +31,9 @@ const (
 func (e *exam) images() {
 	failed := 0
 	for _, img := range e.View.Images() {
+		if img.Ahead { // nobody waits for it
+			continue
+		}
 		if img.Digest != "" || img.Retired || img.State != model.ImageFailed && img.Failure == "" {
 			continue
 		}
@@ -68,6 +71,10 @@ func (e *exam) waitingFor(recipe string) (out []string) {
 	return out
 }
 
+// isBuildOf reports whether a host's failure with an image is that of a build. A host still reports a failed build
+// ahead for a moment after the leader has taken it away.
+func isBuildOf(img *model.Image, host string) bool { return img.Builder == host || img.PendingAhead() }
+
 func remedyOfFailure(o *model.Object) string {
 	if o.Missing() {
 		return "bring the host's store back if it still exists; otherwise the owner restores a backup, or deletes what was on it"
@@ -100,7 +107,7 @@ func (e *exam) objects() {
 		}
 		if o.State == model.ObjKept {
 			kept[o.Host] = append(kept[o.Host], what)
-		} else if img, ok := v.Image(o.ID); o.Kind != model.KindImage || !ok || img.Builder != o.Host { // images tells of builds
+		} else if img, ok := v.Image(o.ID); o.Kind != model.KindImage || !ok || !isBuildOf(&img, o.Host) { // images tells of builds
 			out = append(out, api.Finding{Kind: api.FindingFailed, Host: e.name(o.Host), Problem: what + ": " + o.Message, Remedy: remedyOfFailure(&o.Object)})
 		}
 	}

@@ -32,10 +32,11 @@ func built(v *fsm.View, recipe string) bool {
 }
 
 // there reports whether an image is built, or will be, and could be built again. The record of an image
-// that only a host has reported names no rolls, so no other host could build it.
+// that only a host has reported names no rolls, so no other host could build it. An image that is being built ahead
+// must be asked for again, so that it gets the usual priority.
 func there(v *fsm.View, recipe string) bool {
 	img, ok := v.Image(recipe)
-	return ok && img.State != model.ImageFailed && img.Appliance != "" && !v.ImageGone(img)
+	return ok && img.State != model.ImageFailed && img.Appliance != "" && !v.ImageGone(img) && !img.PendingAhead()
 }
 
 // images lists the images that have to be built for drafts, each with a builder. The planner's
@@ -98,11 +99,11 @@ func (p *Planner) buildLoad(v *fsm.View) map[string]int {
 	return load
 }
 
-// BuildLoad counts the images that each host is to build.
+// BuildLoad counts the images that each host is to build. Builds ahead do not count, because they delay no other build.
 func BuildLoad(v *fsm.View) map[string]int {
 	load := map[string]int{}
 	for _, img := range v.Images() {
-		if img.State != model.ImageReady && img.Builder != "" {
+		if img.State != model.ImageReady && img.Builder != "" && !img.Ahead {
 			load[img.Builder]++
 		}
 	}
@@ -140,6 +141,8 @@ type Images struct {
 	Appliances []string
 	// Fresh asks for a later edition of images that exist, from the packages of today.
 	Fresh bool
+	// Ahead says that nobody waits for the images. Hosts with few nodes build them, at low priority.
+	Ahead bool
 	// Recipes are the digests of the images' recipes, in the order of the appliances.
 	Recipes []string
 }
@@ -148,6 +151,9 @@ func (a *Images) propose(r *round) (*Proposal, error) {
 	a.Recipes = nil
 	p, v := &Proposal{}, r.state.View()
 	load := r.load(v)
+	if a.Ahead {
+		countNodes(v, load)
+	}
 	found := map[string]resolved{}
 	project := cmp.Or(a.Project, projectOf(v, a.Rolls))
 	system := systemOf(r.chooseOS(a.OS, project, a.Rolls))
@@ -164,7 +170,7 @@ func (a *Images) propose(r *round) (*Proposal, error) {
 		if err := checkSystem(rec.recipe); err != nil {
 			return nil, err
 		}
-		want := fsm.ImageWant{Recipe: rec.digest, Appliance: name, OS: storedOS(system), Rolls: rec.names, Packages: rec.extra, Project: a.Project}
+		want := fsm.ImageWant{Recipe: rec.digest, Appliance: name, OS: storedOS(system), Rolls: rec.names, Packages: rec.extra, Project: a.Project, Ahead: a.Ahead}
 		if a.Fresh && there(v, rec.digest) && built(v, rec.digest) {
 			r.edition(v, rec, &want)
 		}
@@ -197,6 +203,29 @@ func (a *Images) propose(r *round) (*Proposal, error) {
 		p.Steps = append(p.Steps, Step{Command: w})
 	}
 	return p, nil
+}
+
+// countNodes adds the nodes of each host to its load.
+func countNodes(v *fsm.View, load map[string]int) {
+	for _, r := range v.Reservations(fsm.ReservationFilter{Placed: true}) {
+		for i := range r.Nodes {
+			load[r.Nodes[i].Host]++
+		}
+	}
+}
+
+// RecipesOf returns the digests of the first editions that an operator's ask names, in the order of its appliances.
+func (p *Planner) RecipesOf(a Images) (digests []string, err error) {
+	project := projectOf(p.state.View(), a.Rolls)
+	system := systemOf(p.chooseOS(a.OS, project, a.Rolls))
+	for _, appliance := range a.Appliances {
+		rec, err := p.recipes.resolve(project, system, a.Rolls, a.Packages, appliance)
+		if err != nil {
+			return nil, err
+		}
+		digests = append(digests, rec.digest)
+	}
+	return digests, nil
 }
 
 // projectOf returns the project that has one of some rolls for itself, or "".

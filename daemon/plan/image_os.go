@@ -43,13 +43,13 @@ func SystemAmong(v *fsm.View, possible []rolls.System) rolls.System {
 // chooseOS returns the system of a new cluster or image, as a specification keeps it: the one that
 // was asked for, or else one on which the rolls work. So a program that names ganglia, or pins old
 // versions, goes on working after the site's default has changed.
-func (r *round) chooseOS(asked, project string, names []string) string {
+func (p *Planner) chooseOS(asked, project string, names []string) string {
 	if asked != "" {
 		return asked
 	}
-	v := r.state.View()
+	v := p.state.View()
 	var possible []rolls.System
-	if res, err := r.recipes.resolve(project, rolls.Debian12, names, nil, api.FrontendName); err == nil { // else the caller meets the error
+	if res, err := p.recipes.resolve(project, rolls.Debian12, names, nil, api.FrontendName); err == nil { // else the caller meets the error
 		possible = res.recipe.Systems()
 	}
 	s := SystemAmong(v, possible)

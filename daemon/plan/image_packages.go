@@ -47,7 +47,7 @@ func (r *round) checkSoftware(d *draft) (unchecked string, err error) {
 		return "", err
 	}
 	for _, a := range d.appliances() {
-		if img, _ := r.state.View().Image(d.recipes[a].digest); img.Lasting && !img.Retired {
+		if img, _ := r.state.View().Image(d.recipes[a].digest); img.Lasting && !img.Retired && !img.Ahead { // nobody was told of a failure ahead
 			return "", &Refusal{Code: api.CodeConflict, Detail: img.Cause() + "; so the image of " + a + " could not be built, and would fail again",
 				Remedies: advice{wording.Run("correct the packages, or add a corrected version of the roll. If the cause is gone, try anew", buildCommand(d.spec, d.recipes))}}
 		}

@@ -209,6 +209,7 @@ type ImageWork struct {
 	Digest    string
 	Build     bool     // build it here
 	Project   string   `json:",omitempty"` // with Build: in whose turn
+	Ahead     bool     `json:",omitzero"`  // with Build: nobody waits for it, so all other builds go first
 	BootOnly  bool     // kernel and initrd suffice
 	Sources   []string // host IDs that have the whole image
 	Unless    Edition  `json:",omitzero"` // with Build: see hostops.BuildSpec

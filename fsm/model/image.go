@@ -29,6 +29,7 @@ type Image struct {
 	Booked    bool     `json:",omitzero"`  // only reservations have asked for it, so its build ends with the last of them
 	TriedBy   []string `json:",omitempty"` // projects that asked for it without a reservation, sorted
 	Trial     bool     `json:",omitzero"`  // it was built for such a project, and no operator has asked for it
+	Ahead     bool     `json:",omitzero"`  // nobody waits for its build; see fsm/image_ahead.go
 	Output    string   `json:",omitempty"` // what the scripts of its last build printed
 	Keepers   []string `json:",omitempty"` // hosts that keep it for disks in a shared store; see fsm.ImageKeep
 	SizeBytes int64
@@ -118,3 +119,6 @@ type Imported struct {
 
 // NeedsUEFI reports whether the image of the reservation has no loader for BIOS.
 func (r *Reservation) NeedsUEFI() bool { return len(r.Nodes) > 0 && r.Nodes[0].UEFI }
+
+// PendingAhead reports whether the image is not built, and only the leader has asked for it in advance.
+func (i *Image) PendingAhead() bool { return i.Ahead && i.Digest == "" }

@@ -91,7 +91,7 @@ func (p *pool) apt(ctx context.Context, tool string, args ...string) (string, er
 	if p.netns != "" {
 		argv = append([]string{"nsenter", "--net=" + p.netns}, argv...)
 	}
-	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	cmd := command(ctx, argv...)
 	cmd.Env = append(os.Environ(), "APT_CONFIG="+p.conf, "LC_ALL=C.UTF-8", "DEBIAN_FRONTEND=noninteractive")
 	cmd.WaitDelay = killWait
 	var out limitedBuffer

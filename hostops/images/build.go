@@ -90,7 +90,13 @@ func (s *Store) build(ctx context.Context, spec hostops.BuildSpec, progress func
 	if err := s.clean(); err != nil {
 		return hostops.Image{}, err
 	}
-	b := &builder{store: s, recipe: r, unless: spec.Unless, progress: progress, said: said, started: time.Now()}
+	if spec.Ahead {
+		if err := checkRoomAhead(s.cfg.Dir, s.cfg.CacheDir); err != nil {
+			return hostops.Image{}, err
+		}
+		ctx = withLowPriority(ctx)
+	}
+	b := &builder{store: s, recipe: r, unless: spec.Unless, ahead: spec.Ahead, progress: progress, said: said, started: time.Now()}
 	return b.build(ctx)
 }
 
@@ -172,6 +178,7 @@ type builder struct {
 	store    *Store
 	recipe   rolls.Recipe
 	unless   hostops.Edition
+	ahead    bool // see hostops.BuildSpec
 	progress func(string)
 	said     *tailBuffer // what the scripts of added rolls print
 	started  time.Time

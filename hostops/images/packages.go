@@ -97,6 +97,9 @@ func (b *builder) openPool(ctx context.Context) (err error) {
 	if b.pool, err = b.store.updatePool(ctx, b.recipe.System, func(l string) { b.say("%s", l) }); err != nil {
 		return err
 	}
+	if b.ahead && b.pool.stale != nil { // the fault is recorded when a build that somebody needs meets it
+		return fmt.Errorf("read package sources: %w", b.pool.stale)
+	}
 	return b.store.noteSources(b.recipe.System, b.pool.stale)
 }
 

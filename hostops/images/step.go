@@ -37,7 +37,10 @@ type step struct {
 // and host-name namespaces, and returns its standard output. When ctx ends it
 // is killed, and the kernel takes everything in the namespaces with it.
 func (s step) run(ctx context.Context) ([]byte, error) {
-	cmd := exec.CommandContext(ctx, "/bin/sh", append([]string{"-c", s.script, "sh"}, s.args...)...)
+	if hasLowPriority(ctx) {
+		s.script = lowerSessionScript + s.script
+	}
+	cmd := command(ctx, append([]string{"/bin/sh", "-c", s.script, "sh"}, s.args...)...)
 	cmd.Env = append([]string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C.UTF-8", "HOME=/root"}, s.env...)
 	cmd.Dir = "/"
 	cmd.Stdin, cmd.ExtraFiles = s.stdin, s.files

@@ -18,7 +18,7 @@ import (
 func TestCatalogueIsBuiltAhead(t *testing.T) {
 	startHosts(t, func(c *testbed.Config) {
 		c.Configure = func(c *config.Config) {
-			c.Catalogue = config.Catalogue{Hide: []string{"notebook", "r", "autoscaling", "course"}, BuildImages: true}
+			c.Catalogue = config.Catalogue{Hide: []string{"notebook", "r", "autoscaling", "course"}, BuildImages: new(true)}
 		}
 	})
 	until(t, imagesMax, "both images to be built", func(ctx context.Context) (bool, string) {

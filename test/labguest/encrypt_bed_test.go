@@ -115,7 +115,7 @@ func (b *encryptBed) encrypt(t *testing.T, makeGroup string) {
 // found makes a site of the host by the manual, whose commands run in a directory.
 func (b *encryptBed) found(t *testing.T, dir, conf string) {
 	t.Helper()
-	if err := b.a.put(bounded(t, askMax), confEncrypted+conf, "/etc/vcn/vcnd.yaml"); err != nil {
+	if err := b.a.put(bounded(t, askMax), confEncrypted+noBuildsAhead+conf, "/etc/vcn/vcnd.yaml"); err != nil {
 		t.Fatal(err)
 	}
 	page := tutorial.Read(t, ownConfiguration.page).With(t, "--vlans", "--expect 1 --vlans", "192.0.2", publicNet, "10.0.0.1", hostA)

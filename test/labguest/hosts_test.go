@@ -32,6 +32,9 @@ capacity: {cpus: 3} # room for the frontend, when the other host is drained
 workerDelay: 0s
 `
 
+// noBuildsAhead spares emulated hosts the catalogue's images, which would take them hours.
+const noBuildsAhead = "catalogue: {buildImages: false}\n"
+
 // Cards of the second host. Its processor is emulated: what is slow there is left out.
 const (
 	trunkMAC  = "52:54:00:77:00:02"
@@ -63,7 +66,7 @@ func (b *bed) foundSite(t *testing.T, conf string) {
 	// QEMU emulates AMD's virtualisation too, and the lab's kernels do not load KVM
 	// by themselves: docs/design/lab.md says why.
 	b.sh(t, b.a, "ip addr add "+hostA+"/24 dev eth0 && ip link set eth0 up && modprobe kvm_amd && "+publicBridge)
-	if err := b.a.put(bounded(t, askMax), conf, "/etc/vcn/vcnd.yaml"); err != nil {
+	if err := b.a.put(bounded(t, askMax), noBuildsAhead+conf, "/etc/vcn/vcnd.yaml"); err != nil {
 		t.Fatal(err)
 	}
 	b.sh(t, b.a, operatorTypes(t, ownConfiguration, 1,
@@ -129,7 +132,7 @@ func (b *bed) joinSecond(t *testing.T, first, address, conf string) {
 	ctx := bounded(t, askMax)
 	b.sh(t, b.b, "ip addr add "+address+"/24 dev eth0 && ip link set eth0 up && "+publicBridge)
 	join, err := query[api.Token](ctx, b, "token", "create", "--kind", "join", "--for", "1h")
-	if err = errors.Join(err, b.b.put(ctx, "address: "+address+"\n"+conf, "/etc/vcn/vcnd.yaml"), b.b.put(ctx, join.Secret+"\n", joinPath)); err != nil {
+	if err = errors.Join(err, b.b.put(ctx, "address: "+address+"\n"+noBuildsAhead+conf, "/etc/vcn/vcnd.yaml"), b.b.put(ctx, join.Secret+"\n", joinPath)); err != nil {
 		t.Fatal(err)
 	}
 	b.sh(t, b.b, operatorTypes(t, ownConfiguration, 3, "10.0.0.1", first, "vcnd-target vcnd", "vcnd"))

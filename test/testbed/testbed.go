@@ -204,6 +204,7 @@ func (t *Testbed) writeConfig(i int) error {
 		Notify:        t.cfg.Notify,
 		Nodes:         config.Nodes{Resolvers: []string{t.PublicAddress()}, TimeServers: []string{t.PublicAddress()}},
 		DNS:           config.DNS{Zone: Zone},
+		Catalogue:     config.Catalogue{BuildImages: new(false)},
 		LogLevel:      "debug",
 	}
 	if n := &c.Notify; len(n.MailCommand) == 0 { // the doctor objects to a site without mail

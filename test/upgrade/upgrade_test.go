@@ -128,8 +128,13 @@ func newWalk(t *testing.T) *walk {
 		t.Fatal(err)
 	}
 	cfg := testbed.Config{Name: "vcnu", Dir: run, Subnet: 7, Hosts: testbed.Default(), Bin: w.bin, ImageCache: filepath.Join(w.cache, "cache"), Out: os.Stderr}
-	if w.from.format == fsm.FormatFirstRelease { // it has neither section
-		cfg.Configure = func(c *config.Config) { c.DNS, c.Nodes = config.DNS{}, config.Nodes{} }
+	cfg.Configure = func(c *config.Config) { // earlier releases refuse sections that they do not know
+		if w.from.format < fsm.FormatPrevious {
+			c.Catalogue = config.Catalogue{}
+		}
+		if w.from.format == fsm.FormatFirstRelease {
+			c.DNS, c.Nodes = config.DNS{}, config.Nodes{}
+		}
 	}
 	if w.bed, err = testbed.New(cfg); err != nil {
 		t.Fatal(err)

@@ -68,8 +68,8 @@ type Options struct {
 	PruneBackupsFully func(ctx context.Context) error
 	AskCeph           func(ctx context.Context, daemons []string) (refusal string, err error)
 	CheckBackups      control.RepositoryChecker
-	// BuildAhead are the entries of the catalogue whose images the leader asks for.
-	BuildAhead []api.CatalogueEntry
+	// BuildAhead is that of control.Config.
+	BuildAhead *control.BuildAhead
 	// LiveHosts makes each long gap in the log an outage.
 	LiveHosts bool
 	// Format is that of the first log entries; default: the newest.

@@ -16,7 +16,7 @@ bench: build test-images ## speed and memory, each beside a peer or the physical
 	$(BENCHMARK) -bench . -skip '$(BENCH_CALENDAR)|$(BENCH_SKIP)' -benchmem -benchtime 0.1s $(BENCH)
 	$(BENCHMARK) -bench RunOfSmallFiles -benchtime 5x ./cli
 	$(BENCHMARK) $(TAGGED)rooted -bench . -skip Reserve -benchmem -benchtime 1x $(BENCH_ROOTED) ./test/bench
-	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '^Benchmark(Nodes|Scratch)$$' -benchtime 1x ./test/bench
+	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '^Benchmark(Nodes|Scratch|FirstUse|Home|Autoscaling)$$' -benchtime 1x ./test/bench
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench 'Move|ClosedFrontend' -benchtime 1x ./test/e2e
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench 'Share|Run$$' -benchtime 3x ./test/e2e
 

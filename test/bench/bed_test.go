@@ -51,6 +51,7 @@ var bed = shared{hosts: testbed.Default()}
 type shared struct {
 	*testbed.Testbed
 	hosts            []testbed.HostConfig
+	adjust           func(*testbed.Config) // nil leaves the configuration as it is
 	once, imagesOnce sync.Once
 	err, imagesErr   error
 	root             string // under the cache: images, and the hosts while they run
@@ -83,16 +84,19 @@ func (s *shared) withImages(tb testing.TB) *testbed.Testbed {
 }
 
 // useHosts gives the testbed other hosts until a benchmark ends.
-func (s *shared) useHosts(tb testing.TB, hosts []testbed.HostConfig) {
-	replace := func(hosts []testbed.HostConfig) {
+func (s *shared) useHosts(tb testing.TB, hosts []testbed.HostConfig) { s.use(tb, hosts, nil) }
+
+// use gives the testbed other hosts and another configuration until a benchmark ends.
+func (s *shared) use(tb testing.TB, hosts []testbed.HostConfig, adjust func(*testbed.Config)) {
+	replace := func(hosts []testbed.HostConfig, adjust func(*testbed.Config)) {
 		if err := s.down(); err != nil {
 			tb.Fatal(err)
 		}
-		*s = shared{hosts: hosts}
+		*s = shared{hosts: hosts, adjust: adjust}
 	}
 	before := s.hosts
-	replace(hosts)
-	tb.Cleanup(func() { replace(before) })
+	replace(hosts, adjust)
+	tb.Cleanup(func() { replace(before, nil) })
 }
 
 func (s *shared) up() error {
@@ -109,10 +113,14 @@ func (s *shared) up() error {
 	if err := qemupath.Mkdir(s.root); err != nil {
 		return fmt.Errorf("make cache: %w", err)
 	}
-	t, err := testbed.New(testbed.Config{
+	cfg := testbed.Config{
 		Name: bedName, Dir: filepath.Join(s.root, "run"), Subnet: bedSubnet, Hosts: s.hosts, Bin: bin,
 		ImageCache: filepath.Join(cache, "cache"), Images: filepath.Join(s.root, "images"), Golden: filepath.Join(cache, "images"),
-	})
+	}
+	if s.adjust != nil {
+		s.adjust(&cfg)
+	}
+	t, err := testbed.New(cfg)
 	if err != nil {
 		return err
 	}

@@ -37,6 +37,7 @@ func BenchmarkFirstUse(b *testing.B) {
 
 	m.ctl("volume", "create", "homes", "--project", "bench", "--size", "1GiB")
 	id, notebook := m.untilFrontendBoots("reserve", "notebook", "--project", "bench", "--blueprint", "notebook", "--volume", "homes:/home", "--user", "alice", "--key", m.key+".pub")
+	m.await(id, "the notebook to be ready", func(r api.Reservation) bool { return r.State == api.StateActive })
 	m.ctl("release", id)
 	m.await(id, "the notebook to end", func(r api.Reservation) bool { return r.State == api.StateEnded })
 	_, files := m.untilFrontendBoots("series", "open", id)

@@ -137,12 +137,23 @@ func (c *Client) ChangeSeries(ctx context.Context, id, from string, ch api.Chang
 
 // ChangeSeriesBriefly is [Client.ChangeSeries] with an answer that leaves out the accounts of each date.
 func (c *Client) ChangeSeriesBriefly(ctx context.Context, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error) {
-	return c.changeSeries(ctx, id, from, ch, dryRun, true)
+	return briefly(func(brief bool) (api.SeriesResult, error) { return c.changeSeries(ctx, id, from, ch, dryRun, brief) })
 }
 
 // BriefSeries is [Client.Series] without the accounts of each date.
 func (c *Client) BriefSeries(ctx context.Context, ref string) (api.Series, error) {
-	return get[api.Series](ctx, c, api.PathSeries+"/"+url.PathEscape(ref), url.Values{"brief": {"true"}})
+	return briefly(func(brief bool) (api.Series, error) {
+		return get[api.Series](ctx, c, api.PathSeries+"/"+url.PathEscape(ref), given(params{"brief": flag(brief)}))
+	})
+}
+
+// briefly asks for a brief answer. Hosts of release 0.6 refuse that parameter, and are then asked for the whole one.
+func briefly[T any](request func(brief bool) (T, error)) (T, error) {
+	answer, err := request(true)
+	if refusesParameter(err, "brief") {
+		return request(false)
+	}
+	return answer, err
 }
 
 func (c *Client) changeSeries(ctx context.Context, id, from string, ch api.Change, dryRun, brief bool) (api.SeriesResult, error) {

@@ -159,3 +159,23 @@ func TestConnectionErrorsDoNotRepeatTheAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestBriefCallsAskAgainIfTheHostLacksTheParameter(t *testing.T) {
+	ca := newAuthority(t)
+	s := ca.server(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !r.URL.Query().Has("brief") {
+			io.WriteString(w, `{"name":"lab","booked":[{"name":"lab-1"}]}`)
+			return
+		}
+		w.Header().Set("Content-Type", "application/problem+json") // the answer of release 0.6
+		w.WriteHeader(http.StatusUnprocessableEntity)
+		io.WriteString(w, `{"status":422,"code":"invalid","errors":[{"field":"brief","want":"nothing; there is no such query parameter"}]}`)
+	}))
+	c := connect(t, ca.pem(), time.Second, s.URL)
+	if series, err := c.BriefSeries(t.Context(), "lab"); err != nil || series.Name != "lab" {
+		t.Errorf("got the series %+v, %v", series, err)
+	}
+	if result, err := c.ChangeSeriesBriefly(t.Context(), "lab", "", api.Change{}, false); err != nil || len(result.Booked) != 1 {
+		t.Errorf("got the result %+v, %v", result, err)
+	}
+}

@@ -17,7 +17,7 @@ var elsewhere = strings.Fields(`api builtin-rolls ceph ceph-on-three-servers cli
 var insideAfterAll = map[string]string{"host-storage": "Share directories with clusters", "networks": "Closed clusters"}
 
 // clients run on the reader's machine. Some need a program on the nodes.
-var clients = map[string]string{"vcnctl": "", "vcnd": "", "export": "", "exec": "", "source": "", "xdg-open": "", "rclone": "", "restic": "", "ansible": "", "ansible-playbook": "python3"}
+var clients = map[string]string{"vcnctl": "", "vcnd": "", "export": "", "exec": "", "source": "", "xdg-open": "", "rclone": "", "restic": "", "jq": "", "ansible": "", "ansible-playbook": "python3"}
 
 var (
 	remote  = regexp.MustCompile(`vcnctl ssh .* -- ([a-z][\w-]*)`)

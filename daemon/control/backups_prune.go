@@ -77,7 +77,7 @@ func (t *backupTask) pruneIfDue(ctx context.Context, v *fsm.View) (tried bool, e
 
 // pruneErased repeats the full prune that erasures have not finished.
 func (t *backupTask) pruneErased(ctx context.Context, v *fsm.View, volumes []string) error {
-	err := t.c.pruneFully(ctx, volumes)
+	err := t.c.pruneFully(ctx, volumes, true)
 	if !errors.Is(err, ErrNoPrune) {
 		return ignoreInterruption(ctx, t.noteResult(ctx, err, &t.prunedFully))
 	}

@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"vcn/fsm"
 	"vcn/internal/pause"
@@ -14,8 +15,9 @@ var ErrNoPrune = errors.New("vcn may not prune the repository")
 var errPruning = errors.New("the repository is being pruned")
 
 // pruneFully removes all data of forgotten backups, and ends the pending prunes of some erased volumes. It returns
-// errPruning if another call is at work.
-func (c *Control) pruneFully(ctx context.Context, volumes []string) error {
+// errPruning if another call is at work. recorded says that the state had these pending prunes. If another call has
+// ended them all meanwhile, there is nothing to do.
+func (c *Control) pruneFully(ctx context.Context, volumes []string, recorded bool) error {
 	if c.cfg.PruneBackupsFully == nil {
 		return ErrNoPrune
 	}
@@ -24,6 +26,13 @@ func (c *Control) pruneFully(ctx context.Context, volumes []string) error {
 	}
 	defer c.pruningFully.Unlock()
 	v := c.cfg.State.View()
+	isPending := func(volume string) bool {
+		_, pending := v.PendingPrune(volume)
+		return pending
+	}
+	if recorded && !slices.ContainsFunc(volumes, isPending) {
+		return nil
+	}
 	if err := c.runPrune(ctx, c.cfg.PruneBackupsFully); err != nil {
 		c.cfg.Log.Error("cannot prune the backups of an erased volume", "err", err)
 		return err
@@ -73,7 +82,7 @@ func (e *eraser) awaitPrune(ctx context.Context) bool {
 	}
 	for {
 		result := make(chan error, 1)
-		go func() { result <- e.c.pruneFully(context.WithoutCancel(ctx), []string{e.ID}) }()
+		go func() { result <- e.c.pruneFully(context.WithoutCancel(ctx), []string{e.ID}, recorded) }()
 		select {
 		case e.pruneErr = <-result:
 		case <-ctx.Done():

@@ -52,9 +52,9 @@ printf 'Package: mine\nVersion: 1\nArchitecture: all\nMaintainer: nobody\nDescri
 dpkg-deb -Znone -b mine
 sudo sh -ec 'dpkg -i mine.deb; echo rsync hold | dpkg --set-selections
 echo "# mine" | tee -a /etc/slurm/slurm.conf >>/etc/ssh/sshd_config
-mkdir -p /opt/tool/bin; : >/opt/tool/bin/run; rm /etc/issue.net'`)
+mkdir -p /opt/tool/bin; : >/opt/tool/bin/run; echo data >/var/lib/misc/results; rm /etc/issue.net'`)
 		on(t, "compute-0", "sudo touch /usr/local/bin/mine")
-		const ofFrontend = "package mine, the hold on package rsync, /etc/slurm/slurm.conf (edited), /etc/ssh/sshd_config (edited), /opt/tool/ (added), /etc/issue.net (deleted)"
+		const ofFrontend = "package mine, the hold on package rsync, /etc/slurm/slurm.conf (edited), /etc/ssh/sshd_config (edited), /var/lib/misc/ (edited), /opt/tool/ (added), /etc/issue.net (deleted)"
 		wantAdditions(t, ofFrontend, "/usr/local/bin/mine (added)")
 		if question := ctl(t, "node", "reinstall", "kept", "frontend", "--allow-data-loss", "kept", "--dry-run"); !strings.Contains(question, ofFrontend) {
 			t.Errorf("the dry run says:\n%s", question)

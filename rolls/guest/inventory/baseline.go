@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path"
 	"strings"
 	"time"
 
@@ -53,11 +52,9 @@ func Record(n node.Node) error {
 	for _, name := range accountNames(n) {
 		b.Accounts[name] = true
 	}
-	s := &survey{node: n, baseline: b}
-	for _, dir := range []string{"/", stateDir} {
-		for _, name := range n.Names(dir) {
-			b.Files[path.Join(dir, name)] = fingerprint{Mode: fs.ModeDir}
-		}
+	s := &survey{node: n, baseline: b, exemptions: exemptions{patterns: systemState}}
+	for _, name := range n.Names("/") {
+		b.Files["/"+name] = fingerprint{Mode: fs.ModeDir}
 	}
 	for _, root := range roots {
 		s.walk(root, s.adoptFile)
@@ -106,7 +103,7 @@ func (s *survey) adoptFirstBoot() {
 	if byThen(passwdFile) {
 		s.adoptAccounts(nil)
 	}
-	for _, root := range append(s.newEntries("/"), roots...) {
+	for _, root := range s.comparedDirs() {
 		s.walk(root, func(path string, info fs.FileInfo) {
 			if s.comesAlong(path) || handedOver(path) {
 				return // it is the owner's again when it is no longer kept

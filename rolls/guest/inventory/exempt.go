@@ -12,12 +12,12 @@ import (
 	"vcn/rolls/guestapi"
 )
 
-// roots are the directories in which owners install and configure. New entries of / are looked at, too.
-var roots = []string{"/etc", "/mnt", "/opt", "/root", "/srv", "/usr/local", "/var/local", crontabDir, "/var/www"}
+// roots are the directories that are compared with the baseline, beside the new entries of /. Only those of the package
+// manager (/boot and the rest of /usr) and of temporary files are left out.
+var roots = []string{"/etc", "/home", "/media", "/mnt", "/opt", "/root", "/srv", "/usr/local", "/var"}
 
 const (
 	crontabDir = "/var/spool/cron/crontabs"
-	stateDir   = "/var/lib"
 	keepList   = "/etc/vcn/keep"
 	// keepHooks print further paths that a handover keeps.
 	keepHooks       = guestapi.Dir + "keep.d"
@@ -36,9 +36,25 @@ var generated = []string{
 	"/etc/ld.so.cache", "/etc/machine-id", "/etc/mtab", "/etc/ssh/ssh_host_ecdsa_key*", "/etc/ssh/ssh_host_rsa_key*",
 	"/etc/vcn/*.lock", "/etc/motd.d/vcn", "/etc/condor/config.d/40-drained.config", "/etc/mfs/mfshdd.cfg",
 	"/etc/slurm/job-ids.conf", "/etc/slurm/merged.conf", "/etc/slurm/slot.conf",
-	"/lost+found", "/var/lib/private", "/var/lib/vcn",
+	"/lost+found",
 	"/root/.*_history", "/root/.Xauthority", "/root/.cache", "/root/.config/procps", "/root/.lesshst", "/root/.local/share/nano",
 	"/root/.selected_editor", "/root/.ssh/known_hosts*", "/root/.sudo_as_admin_successful", "/root/.viminfo", "/root/.wget-hsts",
+}
+
+// systemState is what Debian and the built-in rolls keep in /var. A new disk recreates it, or gets it by a handover.
+// Everything else in /var may be the owner's data, such as a database.
+var systemState = []string{
+	"/var/.updated", "/var/cache", "/var/log", "/var/tmp",
+	"/var/backups/alternatives.*", "/var/backups/apt.*", "/var/backups/dpkg.*", "/var/backups/vcn",
+	// Debian's base system and package manager.
+	"/var/lib/apt", "/var/lib/chrony", "/var/lib/dbus", "/var/lib/dpkg", "/var/lib/lastlog", "/var/lib/logrotate",
+	"/var/lib/man-db", "/var/lib/pam", "/var/lib/python", "/var/lib/shells.state", "/var/lib/sudo", "/var/lib/systemd",
+	"/var/lib/ucf", "/var/lib/wtmpdb",
+	// The services of the built-in rolls.
+	"/var/lib/apache2", "/var/lib/cni", "/var/lib/condor", "/var/lib/ganglia", "/var/lib/ganglia-web", "/var/lib/gridengine",
+	"/var/lib/mfs", "/var/lib/munge", "/var/lib/nfs", "/var/lib/oar", "/var/lib/php", "/var/lib/prometheus", "/var/lib/quota",
+	"/var/lib/slurm", "/var/lib/vcn",
+	"/var/spool/condor", "/var/spool/dma", "/var/spool/gridengine", "/var/spool/slurm-*", "/var/spool/slurmd",
 }
 
 // leftoverSuffixes end the names of files that an update brings and does not use, or that are about to be renamed.
@@ -54,7 +70,7 @@ type exemptions struct {
 }
 
 func readExemptions(n node.Node) exemptions {
-	e := exemptions{away: map[string]bool{}, patterns: slices.Clone(generated), ownersPaths: map[string]bool{}, imageFiles: map[string]bool{}}
+	e := exemptions{away: map[string]bool{}, patterns: slices.Concat(generated, systemState), ownersPaths: map[string]bool{}, imageFiles: map[string]bool{}}
 	// Not even the top of a mount may be touched: its server may be away.
 	for line := range strings.Lines(n.Text("/proc/self/mounts")) {
 		if words := strings.Fields(line); len(words) > 1 {

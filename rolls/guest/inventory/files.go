@@ -148,31 +148,32 @@ func (s *survey) explained(name string, info fs.FileInfo) bool {
 // comesAlong reports whether the next disk gets a file from the frontend, or by its handover.
 func (s *survey) comesAlong(name string) bool { return s.copied[name] || s.keptForOwner(name) }
 
-// newEntries returns the entries of a directory that the image does not have.
-func (s *survey) newEntries(dir string) (names []string) {
-	for _, entry := range s.node.Names(dir) {
-		if _, known := s.Files[path.Join(dir, entry)]; !known {
-			names = append(names, path.Join(dir, entry))
+// comparedDirs returns the roots, and the entries of / that the image does not have.
+func (s *survey) comparedDirs() []string {
+	names := slices.Clone(roots)
+	for _, entry := range s.node.Names("/") {
+		name := "/" + entry
+		if _, known := s.Files[name]; !known && !slices.Contains(roots, name) {
+			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// fileAdditions returns the files that the owner has edited, added or deleted. The services of rolls make directories in
-// stateDir too, so new ones count only beside packages of the owner, whose databases they may be.
-func (s *survey) fileAdditions(hasOwnPackages bool) []guestapi.Addition {
+// isServiceData reports whether a directory holds the data of one service. The files in it come and go, so reports name
+// only the directory. Otherwise each report would have new additions, and would postpone the update again.
+func isServiceData(dir string) bool {
+	return slices.Contains([]string{"/var/lib", "/var/spool"}, path.Dir(dir)) && !leadsToCrontabs(dir)
+}
+
+// leadsToCrontabs reports whether a directory is crontabDir or lies above it. Reports name each crontab by itself.
+func leadsToCrontabs(dir string) bool { return strings.HasPrefix(crontabDir+"/", dir+"/") }
+
+// fileAdditions returns the files that the owner has edited, added or deleted.
+func (s *survey) fileAdditions() []guestapi.Addition {
 	c := &comparison{survey: s, present: map[string]bool{}, entered: map[string]bool{}}
-	for _, root := range roots {
-		c.compare(root)
-	}
-	others := s.newEntries("/")
-	if hasOwnPackages {
-		others = append(others, s.newEntries(stateDir)...)
-	}
-	for _, name := range others {
-		if !slices.Contains(roots, name) {
-			c.compare(name)
-		}
+	for _, name := range s.comparedDirs() {
+		c.compare(name)
 	}
 	for name, was := range s.Files {
 		c.noteIfDeleted(name, was.Mode.IsDir())
@@ -213,7 +214,11 @@ func (c *comparison) compare(name string) {
 		c.note(guestapi.AdditionEdited, name)
 	case !info.IsDir():
 		c.note(guestapi.AdditionAdded, name)
-	case known, name == crontabDir, c.node.Exists(edits.RecordDir + name):
+	case known && isServiceData(name):
+		if c.hasUnexplained(name) {
+			c.note(guestapi.AdditionEdited, name+"/")
+		}
+	case known, leadsToCrontabs(name), c.node.Exists(edits.RecordDir + name):
 		c.entered[storedName(name)] = true
 		for _, entry := range c.node.Names(name) {
 			c.compare(name + "/" + entry)

@@ -67,7 +67,7 @@ func booted(t *testing.T, handedOver ...string) *machine {
 	for name, text := range map[string]string{
 		passwdFile: "root:x:0:0::/root:/bin/bash\n", groupFile: "root:x:0:\nsudo:x:27:\n", shadowFile: "root:*:1:0:9:7:::\n",
 		"/etc/fstab": "", "/etc/pam.d/common-auth": "one", "/etc/vcn/restarts": "", "/etc/skel/.bashrc": "", "/root/.bashrc": "",
-		"/usr/local/bin/quota": "", aptStates: "", "/opt/\xff": "", "/run/x": "", "/proc/self/mounts": "frontend:/data /opt/data nfs4 rw 0 0\n",
+		"/var/lib/postgresql/17/main/base/1": "empty", "/usr/local/bin/quota": "", aptStates: "", "/opt/\xff": "", "/run/x": "", "/proc/self/mounts": "frontend:/data /opt/data nfs4 rw 0 0\n",
 	} {
 		m.write(name, text)
 	}
@@ -122,7 +122,8 @@ func TestANodeThatOnlyVCNHasWrittenToReportsNothing(t *testing.T) {
 	m.write("/etc/slurm/slot.conf", "MaxTime=5")
 	m.write("/etc/gres/gres.conf", generatedMark+" Remove this line to keep changes.\n")
 	m.write("/root/.bash_history", "ls")
-	m.write("/var/lib/render/state", "of a roll's service")
+	m.write("/var/lib/slurm/slurmctld/job_state", "of a roll's service")
+	m.write("/var/log/syslog", "a line")
 	m.write("/etc/pam.d/common-auth", "one") // saved without a change
 	m.write("/opt/data/results", "on a volume")
 	m.must(os.Mkdir(m.Path("/scratch"), 0o755))
@@ -156,6 +157,24 @@ func TestEachKindOfAdditionIsNamed(t *testing.T) {
 	if version, differs := report.Versions["less"]; !differs || version != "" {
 		t.Errorf("versions: %v", report.Versions)
 	}
+}
+
+func TestDataOfAPreinstalledServiceIsOneAdditionUntilItIsKept(t *testing.T) {
+	m := booted(t)
+	m.write("/var/lib/postgresql/17/main/base/1", "a year's results")
+	m.want("edited /var/lib/postgresql/")
+	m.write("/var/lib/postgresql/17/main/base/2", "another table")
+	m.want("edited /var/lib/postgresql/")
+	m.seed(keepList, "owner /var/lib/postgresql\n")
+	m.want()
+}
+
+func TestDataAnywhereInVarOrInLocalHomesIsAnAddition(t *testing.T) {
+	m := booted(t)
+	for _, name := range []string{"/home/alice/thesis", "/var/lib/private/wiki/db", "/var/lib/results.db", "/var/spool/orders/1", "/var/www/index.html"} {
+		m.write(name, "the owner's")
+	}
+	m.want("added /home/", "added /var/lib/private/", "added /var/lib/results.db", "added /var/spool/orders/", "added /var/www/")
 }
 
 func TestWhatTheNextDiskGetsIsNoAddition(t *testing.T) {

@@ -69,9 +69,7 @@ func List(n node.Node) (report guestapi.InventoryReport, err error) {
 	if err != nil {
 		return report, err
 	}
-	packages := s.packageAdditions()
-	isNew := func(a guestapi.Addition) bool { return a.Kind == guestapi.AdditionPackage && s.Image[a.Name] == "" }
-	report = guestapi.InventoryReport{Versions: s.versions(), Additions: append(packages, s.fileAdditions(slices.ContainsFunc(packages, isNew))...)}
+	report = guestapi.InventoryReport{Versions: s.versions(), Additions: append(s.packageAdditions(), s.fileAdditions()...)}
 	for name := range s.localAccounts() {
 		report.Additions = append(report.Additions, guestapi.Addition{Kind: guestapi.AdditionAccount, Name: name})
 	}

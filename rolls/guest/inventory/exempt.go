@@ -17,8 +17,9 @@ import (
 var roots = []string{"/etc", "/home", "/media", "/mnt", "/opt", "/root", "/srv", "/usr/local", "/var"}
 
 const (
-	crontabDir = "/var/spool/cron/crontabs"
-	keepList   = "/etc/vcn/keep"
+	crontabDir  = "/var/spool/cron/crontabs"
+	podmanStore = "/var/lib/containers/users/*/storage/"
+	keepList    = "/etc/vcn/keep"
 	// keepHooks print further paths that a handover keeps.
 	keepHooks       = guestapi.Dir + "keep.d"
 	keepHookTimeMax = 10 * time.Second
@@ -55,6 +56,9 @@ var systemState = []string{
 	"/var/lib/mfs", "/var/lib/munge", "/var/lib/nfs", "/var/lib/oar", "/var/lib/php", "/var/lib/prometheus", "/var/lib/quota",
 	"/var/lib/slurm", "/var/lib/vcn",
 	"/var/spool/condor", "/var/spool/dma", "/var/spool/gridengine", "/var/spool/slurm-*", "/var/spool/slurmd",
+	// What Podman leaves in an empty store. Its images and volumes are the users' data.
+	podmanStore + "*.lock", podmanStore + "*/*.lock", podmanStore + "db.sql*", podmanStore + "defaultNetworkBackend",
+	podmanStore + "libpod", podmanStore + "overlay-*/*.json", podmanStore + "overlay/.has-mount-program",
 }
 
 // leftoverSuffixes end the names of files that an update brings and does not use, or that are about to be renamed.

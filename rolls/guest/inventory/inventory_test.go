@@ -124,6 +124,7 @@ func TestANodeThatOnlyVCNHasWrittenToReportsNothing(t *testing.T) {
 	m.write("/root/.bash_history", "ls")
 	m.write("/var/lib/slurm/slurmctld/job_state", "of a roll's service")
 	m.write("/var/log/syslog", "a line")
+	m.write("/var/lib/containers/users/2001/storage/overlay-images/images.json", "[]")
 	m.write("/etc/pam.d/common-auth", "one") // saved without a change
 	m.write("/opt/data/results", "on a volume")
 	m.must(os.Mkdir(m.Path("/scratch"), 0o755))
@@ -171,10 +172,11 @@ func TestDataOfAPreinstalledServiceIsOneAdditionUntilItIsKept(t *testing.T) {
 
 func TestDataAnywhereInVarOrInLocalHomesIsAnAddition(t *testing.T) {
 	m := booted(t)
-	for _, name := range []string{"/home/alice/thesis", "/var/lib/private/wiki/db", "/var/lib/results.db", "/var/spool/orders/1", "/var/www/index.html"} {
+	for _, name := range []string{"/home/alice/thesis", "/var/lib/containers/users/2001/storage/volumes/db/_data/table",
+		"/var/lib/private/wiki/db", "/var/lib/results.db", "/var/spool/orders/1", "/var/www/index.html"} {
 		m.write(name, "the owner's")
 	}
-	m.want("added /home/", "added /var/lib/private/", "added /var/lib/results.db", "added /var/spool/orders/", "added /var/www/")
+	m.want("added /home/", "added /var/lib/containers/", "added /var/lib/private/", "added /var/lib/results.db", "added /var/spool/orders/", "added /var/www/")
 }
 
 func TestWhatTheNextDiskGetsIsNoAddition(t *testing.T) {

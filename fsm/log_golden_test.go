@@ -52,7 +52,7 @@ func samples() []Command {
 		HeldNetwork: &model.HeldNetwork{VLAN: 100, Subnet: "10.64.0.0/24", PublicIP: "192.0.2.10", From: at, Until: at, Hosts: []string{"a"}, Index: 9},
 		Plugs:       []model.Plug{{VolumeMount: api.VolumeMount{Name: "results", Mount: "/data", ReadOnly: true}, Stage: model.PlugUnsharing}},
 		HomesStay:   true, Purge: true, EndIndex: 7, Spec: api.Spec{Name: "lab", Slot: api.Slot{Start: "asap", For: "1h"}}, VLAN: 100, Subnet: "10.64.0.0/24", FormerAddress: "192.0.2.11", HomeVolume: "thesis",
-		Rollout: &model.Rollout{FrontendFirst: true, FrontendStays: "why", Patience: time.Hour, SparesScratch: true, Served: map[string]string{"worker": "rec"}, Told: "waiting"},
+		Rollout: &model.Rollout{FrontendFirst: true, FrontendStays: "why", Patience: time.Hour, SparesScratch: true, Discard: []string{"login-0"}, Served: map[string]string{"worker": "rec"}, Told: "waiting"},
 		Nodes:   []model.Node{node}, Users: []model.User{{Name: "alice", UID: 2000, Keys: []string{"k"}, Admin: true, Gone: true}}, Codes: []model.Code{code}, Left: map[string]api.Identity{"ben": code.Person}, LeftMembers: map[string]string{"ben": "p"}, Rolls: []string{"base@1"},
 		Recipes: map[string]string{"frontend": "rec"}, Secrets: map[string][]byte{"munge/key": []byte("s")},
 		Conditions: []api.Condition{{Type: "degraded", Message: "m", Since: at}},

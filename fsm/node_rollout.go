@@ -176,6 +176,9 @@ func (e *edit) renewNextOutdated() {
 			patience = 0 // a deadline would end the handover of its files
 		}
 		e.drain(n, &model.Volume{}, patience)
+		if slices.Contains(r.Rollout.Discard, n.Name) {
+			n.SetDiscardsDisk(true)
+		}
 	}
 }
 
@@ -278,7 +281,7 @@ func (c ReservationChange) rollOut(t *tx, r *model.Reservation) error {
 		return err
 	}
 	next := model.Rollout{FrontendFirst: c.Rollout.FrontendFirst, FrontendStays: clip(c.Rollout.FrontendStays), Patience: c.Rollout.Patience,
-		SparesScratch: c.Rollout.SparesScratch}
+		SparesScratch: c.Rollout.SparesScratch, Discard: c.Rollout.Discard}
 	if r.Rollout != nil {
 		next.Served = r.Rollout.Served
 	}

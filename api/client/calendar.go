@@ -80,8 +80,7 @@ func (c *Client) Change(ctx context.Context, ref string, ch api.Change, allowDat
 	return ask[api.Reservation](ctx, c, call{method: http.MethodPatch, path: reservationPath(ref, ""), query: q, body: ch, key: NewKey(), repeatable: true})
 }
 
-// PlanChange answers what Change would do, field by field, and changes nothing. With allowDataLoss, other software
-// reaches all nodes of a running cluster at once.
+// PlanChange answers what Change would do, field by field, and changes nothing.
 func (c *Client) PlanChange(ctx context.Context, ref string, ch api.Change, allowDataLoss string) (api.ChangePlan, error) {
 	query := given(params{"dryRun": "true", "allowDataLoss": allowDataLoss})
 	return ask[api.ChangePlan](ctx, c, call{method: http.MethodPatch, path: reservationPath(ref, ""), query: query, body: ch, repeatable: true})

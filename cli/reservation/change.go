@@ -31,8 +31,7 @@ could be.
 
 Other rolls or packages lose no home and no job. When the images are built, the
 workers are drained and get new disks, one after the other. The frontend follows
-with vcnctl node reinstall NAME frontend. With --allow-data-loss all nodes get new
-disks at once instead, and jobs are lost.
+with vcnctl node reinstall NAME frontend.
 
 A frontend that runs gets other cores and memory at its next restart, which jobs
 outlast. The change books the room, and restarts nothing.
@@ -140,7 +139,7 @@ func (f changeFlags) workerShape() api.NodeShape { return option.FirstGroup(&f.g
 
 func (f *changeFlags) registerHow(fl *pflag.FlagSet) {
 	fl.BoolVar(&f.dryRun, "dry-run", false, "say what would be done, field by field, and change nothing")
-	fl.StringVar(&f.allow, "allow-data-loss", "", "the reservation's name: do it even if disks are deleted; other software then reaches all nodes at once")
+	fl.StringVar(&f.allow, "allow-data-loss", "", "the reservation's name: confirm the losses of data that --dry-run lists")
 	fl.BoolVar(&f.Wait, "wait", false, "also wait until workers have joined and left, with progress")
 	f.WaitFlags.Register(fl, "3m, and with --wait as long as it takes")
 }

@@ -251,10 +251,31 @@ func TestRequestsThatDestroyFilesNeedConsent(t *testing.T) {
 	}
 }
 
-func TestRefusalSaysThatConsentWouldRenewAllNodesAtOnce(t *testing.T) {
+func TestConsentToOneLossLeavesTheOtherNodesToTheRollout(t *testing.T) {
 	withLab(t, withLogin, func(t *testing.T, s diskSite) {
-		err := s.change(api.Change{Remove: []string{"login-0"}, Packages: otherPackages.Packages}, "")
-		wantProblem(t, err, api.CodeDataLoss, "all nodes new disks at once", "request of its own")
+		ch, frontend := api.Change{Remove: []string{"login-0"}, Packages: otherPackages.Packages}, s.node(api.FrontendName)
+		wantProblem(t, s.change(ch, ""), api.CodeDataLoss, "disk of login-0")
+		now := granted(s.Control.Change(t.Context(), s.ana, s.id, ch, "lab"))(t)
+		if now.State != api.StateActive || now.Rollout == nil || now.Nodes[0].Volume != frontend.Volume {
+			t.Errorf("the cluster is %s, with the rollout %+v and the frontend %+v", now.State, now.Rollout, now.Nodes[0])
+		}
+	})
+}
+
+func TestRolloutOnAFullStoreDiscardsTheDisksThatWereConfirmed(t *testing.T) {
+	withLab(t, withLogin, func(t *testing.T, s diskSite) {
+		login, frontend := s.node("login-0"), s.node(api.FrontendName)
+		fillStoreOf(s.Rig, &login)
+		plan := granted(s.Control.PlanChange(t.Context(), s.ana, s.id, otherPackages, ""))(t)
+		if last := plan.Fields[len(plan.Fields)-1]; !plan.LosesData || last.To != "login-0" {
+			t.Errorf("the plan is %+v", plan.Fields)
+		}
+		s.must(s.change(otherPackages, "lab"))
+		wantOutdated(t, s.Rig, s.id, api.FrontendName)
+		if s.node(api.FrontendName).Volume != frontend.Volume {
+			t.Error("the frontend has lost its disk")
+		}
+		s.wantDeleted()
 	})
 }
 

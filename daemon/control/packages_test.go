@@ -147,8 +147,11 @@ func TestASeriesSaysWhenPackagesWereNotChecked(t *testing.T) {
 func TestARunningClusterKeepsItsDisksUntilPackagesAreKnown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := controltest.New(t, controltest.Options{Packages: archive(nil)})
-		id := inState(t, r, "active")
-		ch := api.Change{Packages: &[]string{"gfortran"}}
+		spec := controltest.Spec("lab", 2)
+		spec.Rolls = []string{"base@1.2", "gridengine"} // another scheduler then needs new disks for all nodes at once
+		id := reserve(t, r, spec).ID
+		r.Settle()
+		ch := api.Change{Rolls: &[]string{"slurm"}, Packages: &[]string{"gfortran"}}
 		_, err := change(t, r, id, ch)
 		p := problem(t, err, api.CodeConflict)
 		command := "vcnctl image build --os debian-12 --rolls slurm --packages gfortran --appliances frontend,worker"

@@ -130,16 +130,22 @@ func TestFrontendWhoseRollWouldLoseItsQueueIsRefused(t *testing.T) {
 	}
 }
 
-func TestConfirmedLossOfDataRenewsAllNodesAtOnce(t *testing.T) {
+func TestOldClusterGetsANewFrontendWithTheLatestRolls(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
-	id := inState(t, r, "active")
-	rolling(t, r, id, api.Change{Rolls: &[]string{"slurm", "devel"}})
-	ch := api.Change{Rolls: &[]string{"gridengine"}}
-	if plan, err := r.Control.PlanChange(t.Context(), op, id, ch, "lab"); err != nil || !plan.LosesData || !strings.Contains(plan.Fields[0].Note, "the homes stay") {
-		t.Fatalf("the plan is %+v, %v", plan.Fields, err)
+	spec := controltest.Spec("lab", 2)
+	spec.Rolls = []string{"base@1.2", "users@1.1", "home@1.1", "slurm@1.2"}
+	id := reserve(t, r, spec).ID
+	r.Settle()
+	ch := api.Change{Rolls: &[]string{"slurm", "python"}}
+	if now := mustChange(t, r, id, ch); now.Rollout == nil || !slices.Contains(now.Rolls, "base@1.2") {
+		t.Fatalf("a change that needs no loss gives the rolls %v, with %+v", now.Rolls, now.Rollout)
 	}
-	if now := mustChange(t, r, id, ch); now.State != api.StateProvisioning || now.Rollout != nil {
-		t.Errorf("it is %s, with %+v", now.State, now.Rollout)
+
+	// Naming the same rolls again asks for their latest versions.
+	_, err := r.Control.Change(t.Context(), op, id, ch, "")
+	wantProblem(t, err, api.CodeDataLoss, "homes and everything else on the disks is deleted")
+	if now := mustChange(t, r, id, ch); now.State != api.StateProvisioning || now.Rollout != nil || slices.Contains(now.Rolls, "base@1.2") {
+		t.Errorf("it is %s, with the rolls %v and %+v", now.State, now.Rolls, now.Rollout)
 	}
 	wantOutdated(t, r, id)
 }

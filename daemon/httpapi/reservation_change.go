@@ -59,7 +59,7 @@ type changeIn struct {
 	FindIn
 	Key           string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
 	DryRun        bool   `query:"dryRun" doc:"only say what would be changed, and how"`
-	AllowDataLoss string `query:"allowDataLoss" maxLength:"100" doc:"the reservation's name: yes, what is on its disks may be deleted. With it, other rolls or packages reach all nodes of a running cluster at once, and its jobs are lost"`
+	AllowDataLoss string `query:"allowDataLoss" maxLength:"100" doc:"the reservation's name: confirms the losses of data that the plan of the change lists"`
 	BodyIn
 }
 

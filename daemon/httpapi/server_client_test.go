@@ -110,7 +110,7 @@ func TestTheClientAndTheServerAgreeOnParking(t *testing.T) {
 	must[api.Reservation](t)(c.Reserve(ctx, spec, ""))
 	w.rig.Settle()
 	rolls := []string{"home"}
-	if p := must[api.ChangePlan](t)(c.PlanChange(ctx, "lab", api.Change{Rolls: &rolls}, "lab")); !p.LosesData {
+	if p := must[api.ChangePlan](t)(c.PlanChange(ctx, "lab", api.Change{Rolls: &rolls}, "lab")); p.LosesData || p.Fields[0].How != api.HowRolling {
 		t.Errorf("with a loss of data allowed, the plan is %+v", p)
 	}
 	if r := must[api.Reservation](t)(c.Change(ctx, "lab", api.Change{Rolls: &rolls}, "")); r.Rollout == nil || r.Rollout.Command == "" || !r.Nodes[1].Outdated {

@@ -35,7 +35,7 @@ type changePlan struct {
 	r    model.Reservation
 	ch   api.Change
 	sees func(project string) bool
-	// confirmed says that the caller accepts a loss of data.
+	// confirmed says that the caller accepts the losses of data that the plan lists. It never adds a loss.
 	confirmed bool
 
 	cmd      fsm.ReservationChange
@@ -80,9 +80,7 @@ func (a *Change) propose(r *round) (*Proposal, error) {
 		return nil, ErrNothingToDo
 	case w.losesData() && !w.confirmed && !r.dry:
 		r.drop(w.proposal)
-		return nil, &Refusal{Code: api.CodeDataLoss, Detail: "this change deletes what is on the disks of " + w.r.Name,
-			Causes: wording.Plain(w.losses()...), Remedies: advice{wording.Flag(api.RemedyConfirm, "confirm it",
-				fmt.Sprintf("with --allow-data-loss %s (or ?allowDataLoss=%[1]s); --dry-run shows the whole plan", w.r.Name))}}
+		return nil, w.refuseLosses()
 	}
 	w.cmd.By, w.cmd.Requested, w.cmd.Changes = a.By, a.Asked, w.summary()
 	return w.proposal.with(w.cmd.Against(&w.r)), nil

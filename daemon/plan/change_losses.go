@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -26,11 +27,8 @@ func (w *changePlan) nodeLosses() error {
 		}
 		return nil
 	}
-	if w.losesData() {
-		w.note("software", "", "all nodes at once", api.HowLosesData, "a confirmed change gives all nodes new disks at once: "+w.lostWithDisks()+
-			". To avoid that, change the software in a request of its own")
-	}
-	return w.checkOldDisks()
+	w.noteUnkeptDisks()
+	return nil
 }
 
 // noteLostWithWorkers notes the files that are lost with the workers that leave, and passes the caller's consent on.
@@ -134,19 +132,29 @@ func (w *changePlan) rolloutExceptions(after *model.Reservation) (text api.Text)
 	return text
 }
 
-// checkOldDisks refuses a rollout whose workers' old disks should be kept, but cannot be. The frontend is checked when
-// its owner renews it.
-func (w *changePlan) checkOldDisks() error {
+// noteUnkeptDisks notes the workers whose old disks the rollout should keep but cannot, and has the rollout discard
+// these disks. The frontend is checked when its owner renews it.
+func (w *changePlan) noteUnkeptDisks() {
 	after := w.r
 	after.Recipes = w.cmd.Recipes
 	workers := slices.DeleteFunc(nodesNamed(&w.r, w.v.Outdated(&after)), func(n *model.Node) bool {
 		return n.Role != api.RoleWorker || w.leaves(n.Name)
 	})
 	unkept := w.UnkeptDisks(&w.r, workers, w.now)
-	if len(unkept) == 0 {
-		return nil
+	for _, l := range unkept {
+		w.cmd.Rollout.Discard = append(w.cmd.Rollout.Discard, l.Node)
 	}
-	return &Refusal{Code: api.CodeDataLoss, Name: w.r.Name, Detail: "other software needs new disks, and the old ones cannot all be kept",
-		Causes: wording.Plain(lossTexts(unkept)...), Remedies: advice{freeCapacity,
-			wording.Flag(api.RemedyConfirm, "or give all nodes new disks at once, which keeps no old disk and ends all jobs,", "with --allow-data-loss "+w.r.Name)}}
+	w.note("old disks", "", hostlist.Fold(w.cmd.Rollout.Discard), api.HowLosesData, strings.Join(lossTexts(unkept), "; "))
+}
+
+// refuseLosses returns the refusal of a change that loses data without the caller's consent.
+func (w *changePlan) refuseLosses() error {
+	var next advice
+	if w.cmd.Rollout != nil && len(w.cmd.Rollout.Discard) > 0 {
+		next = append(next, freeCapacity)
+	}
+	next = append(next, wording.Flag(api.RemedyConfirm, "confirm it",
+		fmt.Sprintf("with --allow-data-loss %s (or ?allowDataLoss=%[1]s); --dry-run shows the whole plan", w.r.Name)))
+	return &Refusal{Code: api.CodeDataLoss, Detail: "this change deletes what is on the disks of " + w.r.Name,
+		Causes: wording.Plain(w.losses()...), Remedies: next}
 }

@@ -12,11 +12,10 @@ import (
 	"vcn/rolls"
 )
 
-// mayRollOut reports whether other software can reach the nodes one by one. A caller who confirms a loss of
-// data asks for what that has always done: new disks for all nodes of a running cluster, at once.
+// mayRollOut reports whether other software can reach the nodes one by one. That needs a cluster that has been ready.
 func (w *changePlan) mayRollOut() bool {
 	wasReady := w.r.State != api.StateProvisioning || !w.r.ParkedAt.IsZero()
-	return w.r.Kept || w.r.Running() && wasReady && !w.confirmed
+	return w.r.Kept || w.r.Running() && wasReady
 }
 
 // keepVersions returns d with the versions of rolls that the reservation has, where the change asks for no
@@ -37,6 +36,9 @@ func (w *changePlan) keepVersions(d *draft) *draft {
 	asksForLater := sortedText(d.spec.Rolls) == sortedText(w.r.Spec.Rolls) && sortedText(d.spec.Packages) == sortedText(w.r.Spec.Packages)
 	if asksForLater || pinned.resolveRolls(w.recipes) != nil {
 		return d
+	}
+	if w.whyFrontendFirst(pinned.rolls) != "" && w.frontendStays(w.v, &w.r, pinned.rolls) != "" {
+		return d // all nodes get new disks anyway, so the old versions would save nothing
 	}
 	pinned.spec = d.spec
 	return pinned
@@ -95,12 +97,23 @@ func (w *changePlan) tying(next []string) string {
 	return ""
 }
 
+// whyFrontendFirst says why workers with the rolls next need a new frontend. It is empty if they do not.
+func (w *changePlan) whyFrontendFirst(next []string) string {
+	if tie := w.tying(next); tie != "" {
+		return "the workers need a new frontend for " + tie
+	}
+	if slices.ContainsFunc(w.r.Nodes, func(n model.Node) bool { return n.Netboot }) {
+		return "workers that boot from the network need a new frontend to serve their image"
+	}
+	return ""
+}
+
 // rollOut plans that the software of d reaches the nodes one by one, and says how. If it cannot, the text says why.
 func (w *changePlan) rollOut(d *draft) (text api.Text, ok bool) {
 	after := w.r
 	after.Recipes = w.cmd.Recipes
-	outdated, tie := w.v.Outdated(&after), w.tying(d.rolls)
-	plan := model.Rollout{FrontendFirst: tie != "", FrontendStays: w.frontendStays(w.v, &w.r, d.rolls)}
+	outdated := w.v.Outdated(&after)
+	plan := model.Rollout{FrontendFirst: w.tying(d.rolls) != "", FrontendStays: w.frontendStays(w.v, &w.r, d.rolls)}
 	if w.ch.Deadline != nil {
 		plan.Patience = max(duration(*w.ch.Deadline), time.Second) // zero would be for ever
 	}
@@ -108,13 +121,7 @@ func (w *changePlan) rollOut(d *draft) (text api.Text, ok bool) {
 		w.cmd.Rollout = &plan
 		return api.Words("all nodes still have this software, so their renewal ends"), true
 	}
-	waits := ""
-	switch {
-	case tie != "":
-		waits = "the workers need a new frontend for " + tie
-	case slices.ContainsFunc(w.r.Nodes, func(n model.Node) bool { return n.Netboot }):
-		waits = "workers that boot from the network need a new frontend to serve their image"
-	}
+	waits := w.whyFrontendFirst(d.rolls)
 	if waits != "" && plan.FrontendStays != "" {
 		return api.Words(waits + ", but " + plan.FrontendStays), false
 	}

@@ -462,6 +462,8 @@ type Rollout struct {
 	// SparesScratch says that the cluster has files in /scratch. The rollout then skips a node whose files no other
 	// can take, and Patience does not apply to nodes with such files.
 	SparesScratch bool `json:",omitempty"`
+	// Discard names the workers whose old disks the owner consents to lose; see Node.DiscardsDisk.
+	Discard []string `json:",omitempty"`
 	// Served has the image of each appliance that the frontend serves since it got its new disk; see fsm/assignment_netboot.go.
 	Served map[string]string `json:",omitempty"`
 	Told   string            `json:",omitempty"` // the state of the last event

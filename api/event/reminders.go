@@ -7,7 +7,7 @@ import (
 )
 
 // The events of this file are not stored. The leader derives them from the state as time passes.
-var _ = register(VolumeExpiryReminder{}, ClusterEndReminder{}, ParkingEndReminder{}, ShortageReminder{}, OutageReminder{})
+var _ = register(VolumeExpiryReminder{}, ClusterEndReminder{}, ParkingEndReminder{}, ShortageReminder{}, OutageReminder{}, NotReadyReminder{})
 
 // VolumeExpiryReminder is the early warning of a data volume's expiry.
 type VolumeExpiryReminder struct {
@@ -77,4 +77,23 @@ func (OutageReminder) Kind() string { return "reservation.degraded" }
 func (e OutageReminder) Text() api.Text {
 	return sentences(api.Textf("Cluster %s is degraded further, because host %s is down.", e.Cluster, e.Host), labelled("Its condition", e.Status.Text()),
 		api.Words("Nodes on that host start on other hosts if they can. Nodes with a disk there wait until the host is back. Check your jobs."))
+}
+
+// NotReadyReminder says that a cluster is charged although it has not become ready.
+type NotReadyReminder struct {
+	Cluster, Project string
+	Nodes            NodeSet       // that are not ready
+	Refunded         time.Duration // the most of a node's boot
+	Cores            int           // of all nodes
+	End              time.Time
+}
+
+func (NotReadyReminder) Kind() string { return "reservation.not_ready" }
+
+func (e NotReadyReminder) Text() api.Text {
+	return sentences(api.Textf("Cluster %s is still not ready. It waits for %s.", e.Cluster, e.Nodes.Text()),
+		api.Textf("vcn refunds at most %s of a node's boot, so project %s pays for the rest of the slot even if the cluster never becomes ready.", e.Refunded, e.Project),
+		api.Textf("The cluster has %s, and its slot ends on %s.", count(e.Cores, "core"), e.End),
+		api.Textf("Read the console of a node to find the cause%s, or release the cluster%s.",
+			api.Hint("vcnctl node console %s NODE", e.Cluster), api.Hint("vcnctl release %s", e.Cluster)))
 }

@@ -99,6 +99,7 @@ var operatorAdvice = map[string]string{
 	fsm.EventRepositoryRepaired:    "vcn repeats no restore that has failed on the damage. vcnctl doctor lists the volumes that are still lost.",
 	fsm.EventPatchStopped:          "The new image may be at fault. If it fails in a second project too, all clusters wait until a node is ready on it. See docs/howto/update-images.md.",
 	fsm.EventPatchOverdue:          "The policy patchWithin is not met for this cluster. vcnctl show says what vcn waits for. See docs/howto/update-images.md.",
+	notice.KindNotReady:            "A host or an image may be at fault. See docs/howto/monitor.md#notice-clusters-that-do-not-boot.",
 	fsm.EventBackupUnreadable: "vcn now checks the whole repository; vcnctl storage check --last has the result. " +
 		"Repair it as docs/howto/backups.md#repair-the-repository says, and run vcnctl host forget HOST --restore again.",
 }

@@ -165,15 +165,17 @@ func (b *outbox) messages() []Telling {
 // messageAbout returns the message about a notice, without a text and a receiver.
 func messageAbout(n *notice.Notice) Telling {
 	r := &n.Cluster
-	m := Telling{ID: messageID(n.Event), Kind: n.Kind, Time: n.Time, Reservation: r.ID, Name: r.Name, Project: fsm.ProjectName(n.ProjectID()),
+	return Telling{ID: messageID(n.Event), Kind: n.Kind, Time: n.Time, Reservation: r.ID, Name: r.Name, Project: fsm.ProjectName(n.ProjectID()),
 		State: string(r.State), Start: r.Start, End: r.End, Zone: r.Zone}
-	if n.IsReminder() {
-		m.ID = fmt.Sprintf("reminder-%d-%s", n.Time.Unix(), shortHash(m.Project+m.Reservation+n.Kind+string(n.Data.Args)+n.StoredText))
-	}
-	return m
 }
 
-func messageID(e model.Event) string { return fmt.Sprintf("%d-%d", e.Index, e.Sub) }
+// messageID returns the id of the messages about an event or a reminder. It is the same under each leader.
+func messageID(e model.Event) string {
+	if isReminder := e.Index == 0; isReminder {
+		return fmt.Sprintf("reminder-%d-%s", e.Time.Unix(), shortHash(e.Project+e.Reservation+e.Kind+string(e.Data.Args)+e.StoredText))
+	}
+	return fmt.Sprintf("%d-%d", e.Index, e.Sub)
+}
 
 // shortHash returns a part of a message's id that is the same under each leader.
 func shortHash(s string) string { return fmt.Sprintf("%.6x", sha256.Sum256([]byte(s))) }

@@ -126,6 +126,24 @@ func TestOwnerIsToldBeforeAndAfterHerDataIsDeleted(t *testing.T) {
 	})
 }
 
+func TestOwnerAndOperatorsAreToldWhenAClusterThatIsNotReadyIsCharged(t *testing.T) {
+	onMailSite(t, func(t *testing.T, s *mailSite) {
+		granted(s.Control.Reserve(s.request(s.ana), s.ana, controltest.Spec("lab", 2)))(t)
+		hang := func(d time.Duration) {
+			for range d / time.Minute {
+				hanging(s.Rig, "", "compute-1")
+				passes(time.Minute)
+			}
+		}
+		hang(model.BootOwedMax - time.Minute)
+		s.wantMails("ana reservation.degraded")
+		hang(10 * time.Minute)
+		for _, m := range s.wantMails("operators reservation.not_ready", "ana reservation.not_ready") {
+			s.wantText(m, "waits for node compute-1", "project studio pays for the rest of the slot", "vcnctl release lab")
+		}
+	})
+}
+
 func TestOwnerIsToldWhatOthersChangeAndNotWhatSheDoes(t *testing.T) {
 	onMailSite(t, func(t *testing.T, s *mailSite) {
 		s.ben = managing(s.ben)

@@ -27,6 +27,9 @@ const (
 	kindExpiresSoon    = "volume.expires_soon"
 )
 
+// KindNotReady is the kind of the reminder that a cluster is charged although it is not ready. Operators get it too.
+const KindNotReady = "reservation.not_ready"
+
 // audience says who is told of a kind of event.
 type audience uint8
 
@@ -100,6 +103,7 @@ var audiences = map[string]audience{
 	kindLacksResources:               danger,
 	kindHasResources:                 danger,
 	kindRunFinished:                  danger,
+	KindNotReady:                     danger,
 	"reservation.failed":             danger,
 	"reservation.image_failed":       danger,
 	"reservation.degraded":           danger,

@@ -9,6 +9,7 @@ import (
 	"vcn/api/event"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/hostlist"
 	"vcn/internal/lack"
 )
 
@@ -70,6 +71,9 @@ func (p period) remindersOf(r *model.Reservation) (out []model.Event) {
 			add(at, event.ShortageReminder{Cluster: r.Name, Missing: api.Stored(c.Message)})
 		}
 	}
+	if at, ok := bootRefundEnd(r); ok && p.has(at) {
+		add(at, notReady(r))
+	}
 	switch {
 	case r.Running():
 		if at, due := p.warning(r.Start, r.End, month, week); due && hasDefaultWarnings(r) {
@@ -81,6 +85,36 @@ func (p period) remindersOf(r *model.Reservation) (out []model.Event) {
 		}
 	}
 	return out
+}
+
+// bootRefundEnd returns when the first node of a provisioning cluster has used up the refund for its boot, or the start of
+// the slot if that is later. The refund of the last node would be more exact, but that time can jump into the past when
+// the node becomes ready, and the reminder would then be lost.
+func bootRefundEnd(r *model.Reservation) (at time.Time, ok bool) {
+	if r.State != api.StateProvisioning || r.IsFileAccess() {
+		return at, false
+	}
+	at = model.Forever
+	for i := range r.Nodes {
+		if owed := r.Nodes[i].Owed; !owed.IsZero() {
+			at = model.Earliest(at, owed)
+		}
+	}
+	return model.Latest(at, r.Start), at.Before(r.End)
+}
+
+func notReady(r *model.Reservation) event.NotReadyReminder {
+	e := event.NotReadyReminder{Cluster: r.Name, Project: r.Project, Refunded: model.BootOwedMax, End: r.End}
+	var waiting []string
+	for i := range r.Nodes {
+		n := &r.Nodes[i]
+		e.Cores += n.CPUs
+		if n.State != model.NodeReady {
+			waiting = append(waiting, n.Name)
+		}
+	}
+	e.Nodes = event.NodeSet{Names: hostlist.Fold(waiting), Count: len(waiting)}
+	return e
 }
 
 // deletedByEnd reports whether an event is about the deletion of a volume by the end of a cluster. Homes that a release

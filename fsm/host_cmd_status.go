@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"vcn/api"
 	"vcn/api/event"
 	"vcn/fsm/model"
 )
@@ -49,7 +50,7 @@ func (c HostStatusSet) apply(t *tx) error {
 	many := len(t.LostTogether()) > 0 || t.inShutdown() // then it is no news
 	h.SetStatus(c.Status, t.now)
 	t.put(tabHosts, &h)
-	t.emit("", h.ID, hostStatusEvent(&h))
+	t.emitHostStatus(&h)
 	t.extendOldDisks(old)
 	t.keepImports()
 	t.hostMoved(h.ID)
@@ -63,8 +64,16 @@ func (c HostStatusSet) apply(t *tx) error {
 	return nil
 }
 
-// hostStatusEvent returns the event for a host whose status has changed.
-func hostStatusEvent(h *model.Host) event.Event {
+// emitHostStatus records the event for a host whose status has changed.
+func (t *tx) emitHostStatus(h *model.Host) {
+	e := model.Event{Host: h.ID}.With(t.hostStatusEvent(h))
+	if !t.has(hostOffEvents) {
+		e.Kind = "host." + h.Status
+	}
+	t.storeEvent(e)
+}
+
+func (t *tx) hostStatusEvent(h *model.Host) event.Event {
 	if h.Status == model.HostAlive {
 		return event.HostAlive{Host: h.Name}
 	}
@@ -74,6 +83,9 @@ func hostStatusEvent(h *model.Host) event.Event {
 		e.For = event.HostAbsenceReboot
 	case model.AbsentForMaintenance:
 		e.For = event.HostAbsenceMaintenance
+	}
+	if t.inShutdown() && t.state.Shutdown.Stage != api.ShutdownStopping {
+		e.For = event.HostAbsenceShutdown
 	}
 	return e
 }

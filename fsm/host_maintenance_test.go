@@ -61,3 +61,13 @@ func TestMaintenanceUnderWayTakesNoHostFromLaterDates(t *testing.T) {
 		t.Errorf("the host is not back after its maintenance, and the booking lacks %q", r.Lacks())
 	}
 }
+
+func TestHostThatIsOffOnPurposeIsNotCalledDead(t *testing.T) {
+	w, _ := running(t)
+	w.must(MaintenanceSet{Host: "c", Maintenance: model.Maintenance{ID: "m", Start: w.now, End: w.now.Add(time.Hour), Reason: "a new fan"}})
+	w.must(HostDrain{Host: "c", Reason: "under maintenance", Maintenance: "m"})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
+	w.wantEvent("host.off", "host-c is off for maintenance")
+	w.must(HostStatusSet{Host: "b", Status: model.HostDead})
+	w.wantEvent("host.dead", "host-b is dead")
+}

@@ -151,6 +151,7 @@ const (
 	EventFacts            // an event is stored as data, and records who asked for it and whose data volume it is about
 	Owners                // each data volume has an owner and is private until shared, and a course's owner pays for all of it
 	formerEnds            // a cluster that is parked before the end of its slot records that end
+	hostOffEvents         // a host that is off for a reboot, a maintenance or a shutdown has its own kind of event
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 

@@ -31,6 +31,7 @@ const (
 	HostAbsenceUnplanned   HostAbsence = ""
 	HostAbsenceReboot      HostAbsence = "reboot"
 	HostAbsenceMaintenance HostAbsence = "maintenance"
+	HostAbsenceShutdown    HostAbsence = "shutdown"
 )
 
 // HostBarCause says what bars a host from the Raft group.
@@ -118,7 +119,7 @@ func (e HostAlive) Text() api.Text {
 	return api.Textf("Host %s is alive again.", e.Host)
 }
 
-// HostDown says that a host no longer answers, or has left.
+// HostDown says that a host no longer answers, or has left. A planned absence has its own kind, which is no failure.
 type HostDown struct {
 	Host string
 	Left bool // it has announced that it stops
@@ -126,7 +127,10 @@ type HostDown struct {
 }
 
 func (e HostDown) Kind() string {
-	if e.Left {
+	switch {
+	case e.For != HostAbsenceUnplanned:
+		return "host.off"
+	case e.Left:
 		return "host.left"
 	}
 	return "host.dead"
@@ -138,6 +142,8 @@ func (e HostDown) Text() api.Text {
 		return api.Textf("Host %s is off for its reboot.", e.Host)
 	case e.For == HostAbsenceMaintenance:
 		return api.Textf("Host %s is off for maintenance.", e.Host)
+	case e.For == HostAbsenceShutdown:
+		return api.Textf("Host %s is off for the shutdown of the site.", e.Host)
 	case e.Left:
 		return api.Textf("Host %s has left: it has told the other hosts that it stops.", e.Host)
 	}

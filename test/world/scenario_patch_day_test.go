@@ -262,8 +262,8 @@ func TestPlannedRebootIsNoNewsForAParkedCluster(t *testing.T) {
 		}
 		s.scheduleReboots(api.RebootRequest{}, s.stores...)
 		s.completeReboots()
-		s.wantNoEvent("reservation.degraded")
-		s.wantEvent("host.dead", "is off for its reboot")
+		s.wantNoEvent("reservation.degraded", "host.dead")
+		s.wantEvent("host.off", "is off for its reboot")
 	})
 }
 

@@ -47,7 +47,7 @@ func TestHostsThatReturnOneByOneCauseNoFailover(t *testing.T) {
 		s.wantShutdownHeldBy(gateway.describe().Name + " is not back")
 		gateway.powerOn(false)
 		s.wantClusterRunning()
-		s.wantNoEvent("node.moved", "node.lost", "host.many_lost")
+		s.wantNoEvent("node.moved", "node.lost", "host.many_lost", "host.dead")
 	})
 }
 

@@ -260,7 +260,7 @@ func (t *tx) provision(r *model.Reservation) {
 	t.setState(r, api.StateProvisioning)
 	r.Message, r.Conditions = "", nil
 	r.Phases = firstPhases(t.now)
-	t.emit(r.ID, "", event.ClusterProvisioning{Cluster: r.Name, Nodes: len(r.Nodes)})
+	t.emit(r.ID, "", event.ClusterProvisioning{Cluster: r.Name, Project: r.Project, Nodes: len(r.Nodes), Address: r.Nodes[0].PublicIP})
 	t.save(r)
 	t.touchAll(r.ID)
 	t.settle(r.ID)

@@ -107,13 +107,14 @@ type EventFilter struct {
 	Reservation string // id or name
 	Kind        string // what their kind begins with
 	Host        string // name
+	Address     string // only those in which a frontend gets this address
 	Failures    bool   // only kinds of which api.IsFailure is true
 	Notices     bool   // only the notices of the last week for the person who asks
 }
 
 // FindEvents returns the latest events that match a filter, oldest first. The list's index is the one to ask after next.
 func (c *Client) FindEvents(ctx context.Context, f EventFilter) (api.EventList, error) {
-	query := given(params{"last": strconv.Itoa(f.Last), "kind": f.Kind, "host": f.Host, "failures": flag(f.Failures), "notices": flag(f.Notices)})
+	query := given(params{"last": strconv.Itoa(f.Last), "kind": f.Kind, "host": f.Host, "address": f.Address, "failures": flag(f.Failures), "notices": flag(f.Notices)})
 	return get[api.EventList](ctx, c, eventsPath(f.Reservation), query)
 }
 

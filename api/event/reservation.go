@@ -87,16 +87,18 @@ func (e ClusterChanged) Text() api.Text {
 	return api.Textf("Cluster %s was changed%s. It now has %s.", e.Cluster, e.By, e.Slot.Text())
 }
 
-// ClusterProvisioning says that vcn begins to set up a cluster.
+// ClusterProvisioning says that vcn begins to set up a cluster. These events are also the history of the frontends'
+// addresses, so they name the project: they outlive the reservation.
 type ClusterProvisioning struct {
-	Cluster string
-	Nodes   int
+	Cluster, Project string
+	Nodes            int
+	Address          string // of the frontend
 }
 
 func (ClusterProvisioning) Kind() string { return "reservation.provisioning" }
 
 func (e ClusterProvisioning) Text() api.Text {
-	return api.Textf("Cluster %s is provisioning %s.", e.Cluster, count(e.Nodes, "node"))
+	return api.Textf("Cluster %s of project %s is provisioning %s. Its frontend has the address %s.", e.Cluster, e.Project, count(e.Nodes, "node"), e.Address)
 }
 
 // ClusterReady says that a cluster can be used.

@@ -26,14 +26,14 @@ func EventsCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "events [NAME]", Short: "Show what happened", Long: "Shows what happened, on the whole or to one reservation; with --follow also what happens from now on, until Ctrl-C.\nWithout --last it begins with the oldest event that is kept, and shows 1000 at most.",
 		Example: app.Examples("What happened to it", "vcnctl events mine", "All that happens", "vcnctl events --follow", "What happened to hosts lately", "vcnctl events --last 20 --kind host",
-			"What failed on one host", "vcnctl events --last 20 --failures --on h3"),
+			"What failed on one host", "vcnctl events --last 20 --failures --on h3", "Which clusters had an address", "vcnctl events --address 192.0.2.17"),
 		Args: app.MaxArgs(1, "at most a NAME"), ValidArgsFunction: a.CompleteReservation(),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			ref := ""
 			if len(args) == 1 {
 				ref = args[0]
 			}
-			if only.Last > 0 || only.Kind != "" || only.Host != "" || only.Failures {
+			if only.Last > 0 || only.Kind != "" || only.Host != "" || only.Address != "" || only.Failures {
 				only.Reservation, only.Last = ref, cmp.Or(only.Last, eventsLastMax)
 				return lastEvents(ctx, a, only, follow)
 			}
@@ -45,9 +45,11 @@ func EventsCommand(a *app.App) *cobra.Command {
 	c.Flags().IntVar(&only.Last, "last", 0, "only so many of the latest, 1-1000")
 	c.Flags().StringVar(&only.Kind, "kind", "", "only those whose kind begins so, such as host or reservation.failed")
 	c.Flags().StringVar(&only.Host, "on", "", "only those of the host with this name")
+	c.Flags().StringVar(&only.Address, "address", "", "only those in which the frontend of a cluster gets this IP address")
 	c.Flags().BoolVar(&only.Failures, "failures", false, "only what has failed, is lost, or has run full")
 	c.MarkFlagsMutuallyExclusive("last", "after")
 	c.MarkFlagsMutuallyExclusive("follow", "on")
+	c.MarkFlagsMutuallyExclusive("follow", "address")
 	c.MarkFlagsMutuallyExclusive("follow", "failures")
 	return c
 }

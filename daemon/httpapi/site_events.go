@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/daemon/httpapi/present"
 	"vcn/daemon/notice"
 	"vcn/fsm"
@@ -26,6 +27,7 @@ type EventsIn struct {
 	Kind  string `query:"kind" maxLength:"60" doc:"with last: only those whose kind begins so, such as host or reservation.failed"`
 
 	Host     string `query:"host" maxLength:"100" doc:"with last: only those of the host with this name"`
+	Address  string `query:"address" maxLength:"45" doc:"with last: only those in which the frontend of a cluster gets this IP address"`
 	Failures bool   `query:"failures" doc:"with last: only those that tell that something has failed, is lost, or has run full"`
 	Notices  bool   `query:"notices" doc:"with last: only the notices of the last week for the person who asks, as in their mails. Reminders have the index 0"`
 }
@@ -50,7 +52,7 @@ func (s *Server) events(ctx context.Context, in *EventsIn) (*oneOf[api.EventList
 // eventPage answers with the events after an index that the asker may see, and
 // waits for the first one if there is none yet.
 func (s *Server) eventPage(ctx context.Context, in EventsIn, reservation string) (*oneOf[api.EventList], error) {
-	if in.Last > 0 || in.Kind != "" || in.Host != "" || in.Failures || in.Notices {
+	if in.Last > 0 || in.Kind != "" || in.Host != "" || in.Address != "" || in.Failures || in.Notices {
 		return s.lastEvents(ctx, in, reservation)
 	}
 	wait, err := in.duration()
@@ -89,7 +91,7 @@ func (s *Server) eventPage(ctx context.Context, in EventsIn, reservation string)
 func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string) (*oneOf[api.EventList], error) {
 	switch {
 	case in.Last == 0 && in.Kind == "":
-		return nil, oneWrong("last", "", "a number from 1 to 1000, with host, failures or notices")
+		return nil, oneWrong("last", "", "a number from 1 to 1000, with host, address, failures or notices")
 	case in.Last == 0:
 		return nil, oneWrong("kind", in.Kind, "to be used with last")
 	case in.After != 0:
@@ -100,7 +102,8 @@ func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string
 	show := s.presenter(v)
 	matches := func(e *model.Event) bool {
 		return (reservation == "" || e.Reservation == reservation) && strings.HasPrefix(e.Kind, in.Kind) &&
-			(in.Host == "" || show.HostName(e.Host) == in.Host) && (!in.Failures || api.IsFailure(e.Kind)) && sees(e)
+			(in.Host == "" || show.HostName(e.Host) == in.Host) && (!in.Failures || api.IsFailure(e.Kind)) &&
+			(in.Address == "" || givesAddress(e, in.Address)) && sees(e)
 	}
 	items := []api.Event{}
 	if in.Notices {
@@ -115,6 +118,16 @@ func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string
 		items = show.Events(v.LastEvents(in.Last, matches))
 	}
 	return &oneOf[api.EventList]{at(v.Index()), api.EventList{Items: items, Index: v.Index()}}, nil
+}
+
+// givesAddress reports whether an event says that a frontend gets an address.
+func givesAddress(e *model.Event, address string) bool {
+	if e.Kind != (event.ClusterProvisioning{}).Kind() {
+		return false
+	}
+	args, _ := e.Data.Decode() // an event of an earlier release has none
+	start, ok := args.(event.ClusterProvisioning)
+	return ok && start.Address == address
 }
 
 // aboutPeople begins the kinds of the events that are about people.

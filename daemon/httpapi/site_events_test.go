@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"strings"
 	"testing"
 
 	"vcn/api"
@@ -37,5 +38,24 @@ func TestLatestEventsAreThoseThatMatchAndThatOneMaySee(t *testing.T) {
 		if a := w.op("GET", api.PathEvents+query, nil); a.status != 422 {
 			t.Errorf("%s is answered with %d", query, a.status)
 		}
+	}
+}
+
+func TestEventsTellWhichClusterHadAnAddress(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	w.reserve(controltest.Spec("first", 1))
+	w.reserve(controltest.Spec("second", 1))
+	address := decode[api.Reservation](t, w.op("GET", api.PathReservations+"/first", nil), 200).Nodes[0].PublicIP
+	search := func(token, address string) []api.Event {
+		return decode[api.EventList](t, w.ask(controltest.HostID(0), token, "GET", api.PathEvents+"?last=10&address="+address, nil), 200).Items
+	}
+	if got := search(w.rig.Operator, address); len(got) != 1 || !strings.HasPrefix(got[0].Message, "Cluster first of project studio") {
+		t.Errorf("the events of %s are %+v", address, got)
+	}
+	if got := search(w.rig.Operator, address[:len(address)-1]); len(got) > 0 {
+		t.Errorf("the beginning of the address finds %+v", got)
+	}
+	if got := search(w.token(api.TokenProject, "physics").Secret, address); len(got) > 0 {
+		t.Errorf("another project finds %+v", got)
 	}
 }

@@ -172,8 +172,27 @@ func reserveNow(ctx context.Context, a *app.App, f reserveFlags, spec api.Spec) 
 			return r, howToChange(ctx, a, c, spec, err)
 		}
 		r, err := c.Reserve(ctx, spec, key)
+		if err == nil {
+			sayGrownSizes(a, spec.Defaults(), r.Spec)
+		}
 		return r, howToChange(ctx, a, c, spec, err)
 	})
+}
+
+// sayGrownSizes names the sizes that the leader has chosen above their least defaults.
+func sayGrownSizes(a *app.App, least, booked api.Spec) {
+	var grown []string
+	if booked.Frontend != least.Frontend {
+		grown = append(grown, "the frontend has "+wording.Shape(booked.Frontend, api.Quantity.Short))
+	}
+	for i, g := range least.Workers {
+		if i < len(booked.Workers) && booked.Workers[i].Disk > g.Disk {
+			grown = append(grown, fmt.Sprintf("the disks of %s have %s", g.Name, booked.Workers[i].Disk.Short()))
+		}
+	}
+	if len(grown) > 0 {
+		a.Note("vcn chose larger default sizes for this many cores, which count against quota and budget: %s", strings.Join(grown, "; "))
+	}
 }
 
 // checkWays refuses ways to book that exclude each other.

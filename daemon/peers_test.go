@@ -26,7 +26,7 @@ func TestARestoreDoesNotMakeABarredHostAPeer_Slow(t *testing.T) {
 	s.until("h2 leaves the group", func() error { return missing(s.hosts[2].node.Role() == cluster.RoleNone) })
 	s.stopAll()
 
-	plan, err := rescue.PlanRestore(ctx, s.config(1), saved, rescue.RestoreOptions{})
+	plan, err := rescue.PlanRestore(ctx, s.config(1), saved, rescue.RestoreOptions{Older: true})
 	s.must(err)
 	s.must(plan.Do())
 	s.start(2)

@@ -23,12 +23,12 @@ func (s *site) saveSnapshot(name string) (path string) {
 	return path
 }
 
-// planRestore is "vcnd restore" on h1 up to its question. What it prints must have all the parts.
+// planRestore is "vcnd restore --older" on h1 up to its question. What it prints must have all the parts.
 func (s *site) planRestore(path string, parts ...string) (*rescue.Plan, string) {
 	s.t.Helper()
 	var plan *rescue.Plan
 	s.until("plan a restore", func() (err error) {
-		plan, err = rescue.PlanRestore(s.t.Context(), s.config(1), path, rescue.RestoreOptions{})
+		plan, err = rescue.PlanRestore(s.t.Context(), s.config(1), path, rescue.RestoreOptions{Older: true})
 		return err
 	})
 	var text strings.Builder

@@ -54,7 +54,7 @@ func TestARestoreLetsNobodyBackIn_Slow(t *testing.T) {
 	must(op.SetPrices(ctx, api.PriceRequest{Currency: "EUR", Rates: map[string]string{"cores": "120"}}))
 	s.stop(1)
 
-	plan, err := rescue.PlanRestore(ctx, s.config(2), saved, rescue.RestoreOptions{Replace: true})
+	plan, err := rescue.PlanRestore(ctx, s.config(2), saved, rescue.RestoreOptions{Replace: true, Older: true})
 	s.must(err)
 	s.must(plan.Do())
 	s.start(2)

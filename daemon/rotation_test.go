@@ -293,7 +293,7 @@ func (s *site) rescue(before string, loot identity.Identity) {
 	s.awaitMember(late, loot)
 
 	s.until("restore", func() error {
-		if plan, err = rescue.PlanRestore(ctx, s.config(8), after, rescue.RestoreOptions{Replace: true}); err != nil {
+		if plan, err = rescue.PlanRestore(ctx, s.config(8), after, rescue.RestoreOptions{Replace: true, Older: true}); err != nil {
 			return err
 		}
 		var text strings.Builder

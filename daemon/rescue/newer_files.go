@@ -3,6 +3,7 @@ package rescue
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -73,16 +74,25 @@ func snapshotsIn(dir, extension string) (out []api.SnapshotCopy) {
 	return out
 }
 
-// warnOfNewerFile names the newest snapshot of this cluster of hosts, if it is newer than the plan's state.
+// newerFile returns the newest snapshot of this cluster of hosts, if it is newer than the plan's state.
 // It goes by the index, which rises across restores too, and depends on no clock.
-func (r *Plan) warnOfNewerFile(found []api.SnapshotCopy) {
-	found = slices.DeleteFunc(found, func(c api.SnapshotCopy) bool {
+func (r *Plan) newerFile(found []api.SnapshotCopy) (newest api.SnapshotCopy, exists bool) {
+	found = slices.DeleteFunc(slices.Clone(found), func(c api.SnapshotCopy) bool {
 		return c.ClusterID != r.conf.ClusterID || c.Index <= r.state.View().Index()
 	})
 	if len(found) == 0 {
-		return
+		return newest, false
 	}
-	newest := slices.MaxFunc(found, func(a, b api.SnapshotCopy) int { return cmp.Compare(a.Index, b.Index) })
-	r.addWarning("there is a newer snapshot, of %s: %s on %s.\n\"vcnd restore\" can go on from it. Copy it if you may want it later: hosts remove their old snapshots.",
-		localTime(newest.Time), newest.File, cmp.Or(newest.Host, "this host"))
+	return slices.MaxFunc(found, func(a, b api.SnapshotCopy) int { return cmp.Compare(a.Index, b.Index) }), true
+}
+
+// warnOfNewerFile adds a warning if one of the snapshots is newer than the plan's state.
+func (r *Plan) warnOfNewerFile(found []api.SnapshotCopy) {
+	if newest, exists := r.newerFile(found); exists {
+		r.addWarning("%s.\n\"vcnd restore\" can go on from it. Copy it if you may want it later: hosts remove their old snapshots.", newerFileText(newest))
+	}
+}
+
+func newerFileText(c api.SnapshotCopy) string {
+	return fmt.Sprintf("there is a newer snapshot, of %s: %s on %s", localTime(c.Time), c.File, cmp.Or(c.Host, "this host"))
 }

@@ -23,8 +23,8 @@ type hostLog struct {
 	name string
 }
 
-// findNewerCopies warns of all that is newer than the snapshot at path. A newer copy is never a reason to
-// refuse, because it may be the spoiled state that the operator wants to leave.
+// findNewerCopies warns of all that is newer than the snapshot at path. It refuses a newer snapshot without o.Older.
+// A newer log is no reason to refuse, because nearly every restore gives one up.
 func (r *Plan) findNewerCopies(ctx context.Context, path string, answers []cluster.Answer, o RestoreOptions) error {
 	own := &Plan{state: fsm.New(quiet), conf: r.conf}
 	own.conf.FSM = own.state
@@ -67,7 +67,11 @@ func (r *Plan) findNewerCopies(ctx context.Context, path string, answers []clust
 		slices.Sort(silent)
 		r.addWarning("hosts that do not answer may have a newer state: %s. If you can, start vcnd there and run this again.", strings.Join(slices.Compact(silent), ", "))
 	}
-	r.warnOfNewerFile(append(r.findSnapshots(ctx, answers), snapshotsIn(filepath.Dir(path), filepath.Ext(path))...))
+	files := append(r.findSnapshots(ctx, answers), snapshotsIn(filepath.Dir(path), filepath.Ext(path))...)
+	if newest, exists := r.newerFile(files); exists && !o.Older {
+		return fmt.Errorf("%s: restore that one, or add --older to lose what only it knows", newerFileText(newest))
+	}
+	r.warnOfNewerFile(files)
 	r.warnOfNewerLogs(logs)
 	return nil
 }

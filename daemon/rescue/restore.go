@@ -22,6 +22,8 @@ import (
 type RestoreOptions struct {
 	// Replace gives up a control state that still works.
 	Replace bool
+	// Older goes on although there is a newer snapshot.
+	Older bool
 	// KeyFile has the key of a sealed snapshot, and may name the site's CA.
 	KeyFile string
 	// Version is that of vcnd, for the snapshot of this host's newer state.

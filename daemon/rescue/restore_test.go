@@ -5,11 +5,13 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"vcn/api"
 	"vcn/api/snapshot"
+	"vcn/cluster/pki"
 )
 
 func TestSealedSnapshotIsReadOnlyWithItsKey(t *testing.T) {
@@ -53,4 +55,21 @@ func TestSealedSnapshotIsReadOnlyWithItsKey(t *testing.T) {
 			t.Errorf("%s with key %q: %s; want %q", tc.file, tc.key, got, tc.want)
 		}
 	}
+}
+
+func TestOlderSnapshotIsRestoredOnlyOnRequest(t *testing.T) {
+	first, err1 := pki.NewCA("c1", "lab")
+	second, link, err2 := first.Successor("lab")
+	must(t, err1, err2)
+	c, dir := newMachine(t), t.TempDir()
+	older, newer := filepath.Join(dir, "a.vcnsnapshot"), filepath.Join(dir, "b.vcnsnapshot")
+	must(t, os.WriteFile(older, plainSnapshot(t, first), 0o600), os.WriteFile(newer, plainSnapshot(t, first, successor{second, link}), 0o600))
+
+	_, err := PlanRestore(t.Context(), c, older, RestoreOptions{})
+	if err == nil || !strings.Contains(err.Error(), newer) || !strings.Contains(err.Error(), "--older") {
+		t.Errorf("got %v, want a refusal that names the newer snapshot and the flag", err)
+	}
+	_, err1 = PlanRestore(t.Context(), c, older, RestoreOptions{Older: true})
+	_, err2 = PlanRestore(t.Context(), c, newer, RestoreOptions{})
+	must(t, err1, err2)
 }

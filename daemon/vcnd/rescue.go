@@ -54,8 +54,8 @@ start it afterwards. If a host still has a good copy of the state, "vcnd recover
 
 ` + rescue.Consequences + `
 
-It says what it will do, and asks. It warns of each newer copy that it finds: in this host's log, on a host
-that answers, or in another snapshot. It saves this host's newer state as a snapshot in the data directory.
+It says what it will do, and asks. If it finds a newer snapshot, it refuses unless you add --older. It warns
+of a newer log on this host or on one that answers. It saves this host's newer state as a snapshot in the data directory.
 
 It refuses a snapshot that no Raft peer of the site has written. A new machine can tell that only if the
 file of --key names the site's CA; otherwise it warns.`,
@@ -72,6 +72,7 @@ file of --key names the site's CA; otherwise it warns.`,
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
 	cmd.Flags().BoolVar(&o.Replace, "replace", false, "give up a control state that still works")
+	cmd.Flags().BoolVar(&o.Older, "older", false, "go on from this snapshot although there is a newer one")
 	cmd.Flags().StringVar(&o.KeyFile, "key", "", "file with the key of a sealed snapshot, as \"vcnctl snapshot seal\" has made it")
 	return cmd
 }

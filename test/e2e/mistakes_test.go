@@ -138,7 +138,7 @@ func (m *mistakes) oldState(t *testing.T) {
 		return len(left) == 0, fmt.Sprint(left)
 	})
 	killAll(t)
-	rescue(t, "restore", state, "--replace")
+	rescue(t, "restore", state, "--replace", "--older")
 	for _, saved := range files(t, filepath.Join(bed.Hosts[0].Dir, "data", "before-restore-*")) { // the doctor names it
 		if err := os.Remove(saved); err != nil {
 			t.Fatal(err)

@@ -51,7 +51,7 @@ func TestRestoreKeepsLaterChanges(t *testing.T) {
 	staysClosed(t, booked.Frontend.Address)
 
 	killAll(t)
-	rescue(t, "restore", state, "--replace")
+	rescue(t, "restore", state, "--replace", "--older")
 	refusesMia := func(when string) {
 		if _, _, err := miasSession.Reservation(bounded(t, askMax), lab.ID, 0, 0); err == nil {
 			t.Errorf("%s mia's session reads the cluster", when)
@@ -101,7 +101,7 @@ func restoreWithoutStore(t *testing.T, name string) {
 	state := filepath.Join(t.TempDir(), "state")
 	ctl(t, "snapshot", "save", state)
 	killAll(t)
-	if out, err := bed.Hosts[0].Vcnd(t.Context(), "restore", state, "--replace", "--yes"); err != nil {
+	if out, err := bed.Hosts[0].Vcnd(t.Context(), "restore", state, "--replace", "--older", "--yes"); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	start := func(store bool) {

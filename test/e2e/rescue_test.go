@@ -52,7 +52,7 @@ func controlStateIsLost(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	rescue(t, "restore", file, "--key", key)
+	rescue(t, "restore", file, "--key", key, "--older")
 	endRecovery(t)
 	if !knows(before) || knows(after) {
 		t.Errorf("the token of before: %v, that of after: %v", knows(before), knows(after))

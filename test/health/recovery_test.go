@@ -21,7 +21,7 @@ func TestRecoveryNamesAHostWithoutLibvirt(t *testing.T) {
 	for _, h := range b.Hosts {
 		b.must(h.Kill())
 	}
-	_, err := first.Vcnd(t.Context(), "restore", state, "--replace", "--yes")
+	_, err := first.Vcnd(t.Context(), "restore", state, "--replace", "--older", "--yes")
 	b.must(err)
 	for _, h := range b.Hosts {
 		b.must(h.Start(t.Context()))

@@ -55,27 +55,31 @@ func checkHypervisor(c config.Config, accel string) error {
 	return nil
 }
 
-// underlay is what checkMTU needs of the driver of private networks.
-type underlay interface {
+// networkDriver is what checkNetworks needs of the driver of private networks.
+type networkDriver interface {
+	CheckGuards() error
 	CheckMTU() error
 	List(context.Context) ([]hostops.Network, error)
 }
 
-// checkMTU refuses a host for nodes whose underlay is too small for network.mtu. A host that carries
-// networks already only gets an error in its log, because its nodes need a running vcnd.
-func checkMTU(ctx context.Context, c config.Config, u underlay, log *slog.Logger) error {
+// checkNetworks refuses a host for nodes that cannot make their networks. A host that carries networks already only
+// gets an error in its log, because its nodes need a running vcnd.
+func checkNetworks(ctx context.Context, c config.Config, d networkDriver, log *slog.Logger) error {
 	if !c.Has(api.ClassCompute) && !c.Has(api.ClassGateway) {
 		return nil
 	}
-	small := u.CheckMTU()
-	if small == nil {
+	problem := d.CheckGuards()
+	if err := d.CheckMTU(); err != nil {
+		problem = errors.Join(problem, fmt.Errorf("network.mtu: %w", err))
+	}
+	if problem == nil {
 		return nil
 	}
-	if have, err := u.List(ctx); err == nil && len(have) > 0 {
-		log.Error("no further cluster can start nodes on this host", "why", small)
+	if have, err := d.List(ctx); err == nil && len(have) > 0 {
+		log.Error("no further cluster can start nodes on this host", "why", problem)
 		return nil
 	}
-	return fmt.Errorf("network.mtu: %w", small)
+	return problem
 }
 
 // checkInit looks for the program that every image boots with.

@@ -15,20 +15,32 @@ import (
 	"vcn/hostops"
 )
 
-type smallUnderlay []hostops.Network
+type fakeNetworks struct {
+	guards, mtu error
+	networks    []hostops.Network
+}
 
-func (smallUnderlay) CheckMTU() error { return errors.New("raise that to 9050") }
+func (f fakeNetworks) CheckGuards() error { return f.guards }
 
-func (u smallUnderlay) List(context.Context) ([]hostops.Network, error) { return u, nil }
+func (f fakeNetworks) CheckMTU() error { return f.mtu }
 
-func TestASmallUnderlayStopsOnlyAHostThatWouldBeBookedInVain(t *testing.T) {
+func (f fakeNetworks) List(context.Context) ([]hostops.Network, error) { return f.networks, nil }
+
+func TestUnusableNetworksStopOnlyAHostThatWouldBeBookedInVain(t *testing.T) {
 	log := slog.New(slog.DiscardHandler)
 	compute, storage := config.Config{Classes: []api.Class{api.ClassCompute}}, config.Config{Classes: []api.Class{api.ClassStorage}}
-	if err := checkMTU(t.Context(), compute, smallUnderlay{}, log); err == nil || err.Error() != "network.mtu: raise that to 9050" {
-		t.Errorf("a compute host: %v", err)
-	}
-	if err := errors.Join(checkMTU(t.Context(), storage, smallUnderlay{}, log), checkMTU(t.Context(), compute, smallUnderlay{{VLAN: 20}}, log)); err != nil {
-		t.Errorf("a storage host, or a host with nodes: %v", err)
+	for want, empty := range map[string]fakeNetworks{
+		"network.mtu: raise that to 9050": {mtu: errors.New("raise that to 9050")},
+		"no eBPF":                         {guards: errors.New("no eBPF")},
+	} {
+		if err := checkNetworks(t.Context(), compute, empty, log); err == nil || err.Error() != want {
+			t.Errorf("a compute host: %v, want %s", err, want)
+		}
+		inUse := empty
+		inUse.networks = []hostops.Network{{VLAN: 20}}
+		if err := errors.Join(checkNetworks(t.Context(), storage, empty, log), checkNetworks(t.Context(), compute, inUse, log)); err != nil {
+			t.Errorf("a storage host, or a host with nodes: %v", err)
+		}
 	}
 }
 

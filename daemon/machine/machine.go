@@ -127,7 +127,7 @@ func openNetworks(ctx context.Context, c config.Config, id identity.Identity, lo
 	if err != nil {
 		return nil, fmt.Errorf("open networks: %w", err)
 	}
-	return networks, checkMTU(ctx, c, networks, log)
+	return networks, checkNetworks(ctx, c, networks, log)
 }
 
 // openStorage opens both ends: the volumes of this host, and those of others.

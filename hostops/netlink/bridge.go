@@ -50,10 +50,8 @@ func (d *Driver) ensureBridge(h *nl.Handle, s hostops.NetworkSpec) (nl.Link, err
 	if err := isolate(h, have); err != nil {
 		return nil, err
 	}
-	if d.can.guardWhy == "" {
-		if err := d.can.hosts.ensure(h, have); err != nil {
-			return nil, err
-		}
+	if err := d.can.hosts.ensure(h, have); err != nil {
+		return nil, err
 	}
 	return have, settle(h, have, d.mtu(s))
 }

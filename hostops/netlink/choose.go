@@ -63,14 +63,12 @@ type kernelCan struct {
 
 func (c kernelCan) String() string {
 	switch {
-	case c.guardWhy == "" && c.filterWhy == "":
-		return "tagged frames of guests are dropped where they come in"
-	case c.guardWhy == "":
+	case c.guardWhy != "":
+		return "it makes no networks (" + c.guardWhy + ")"
+	case c.filterWhy != "":
 		return "tagged frames of guests are dropped where they would leave the host (" + c.filterWhy + ")"
-	case c.filterWhy == "":
-		return "tagged frames of guests are dropped where they come in, unless they have two tags (" + c.guardWhy + ")"
 	}
-	return "tagged frames of guests are not dropped (" + c.filterWhy + "; " + c.guardWhy + ")"
+	return "tagged frames of guests are dropped where they come in"
 }
 
 // probeKernel tries bridges and guards in a network namespace that goes away

@@ -1,6 +1,7 @@
 package netlink
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -72,9 +73,6 @@ func New(c Config) (*Driver, error) {
 		return nil, fmt.Errorf("set up networks: %w", err)
 	}
 	c.Log.Info("opened the driver of private networks", "driver", d.driver, "why", d.why, "tags", can.String())
-	if can.guardWhy != "" {
-		c.Log.Warn("guests can send tagged frames to the underlay", "why", can.guardWhy)
-	}
 	return d, nil
 }
 
@@ -100,6 +98,15 @@ func (d *Driver) mark() mark { return markOf(d.cfg.Cluster) }
 
 // Driver is hostops.Networks.
 func (d *Driver) Driver() (name, why string) { return d.driver, d.why + "; " + d.can.String() }
+
+// CheckGuards returns an error if the kernel takes no eBPF filters. Without them, nodes could send frames into the networks
+// of other clusters, and frontends could use any address. Such a host therefore makes no network.
+func (d *Driver) CheckGuards() error {
+	if d.can.guardWhy == "" {
+		return nil
+	}
+	return fmt.Errorf("this host cannot isolate clusters, because %s: it needs a kernel with eBPF and the modules cls_bpf and sch_ingress", d.can.guardWhy)
+}
 
 // CheckMTU returns an error if the underlay is too small for networks of the configured MTU.
 func (d *Driver) CheckMTU() error {
@@ -172,7 +179,7 @@ func linkWithAddress(h *nl.Handle, address netip.Addr) (underlay, error) {
 // that is whole, but whose nodes the host's firewall keeps from each other, is an
 // error too.
 func (d *Driver) Ensure(ctx context.Context, s hostops.NetworkSpec) (string, error) {
-	if err := s.Validate(); err != nil {
+	if err := cmp.Or(s.Validate(), d.CheckGuards()); err != nil {
 		return "", fmt.Errorf("ensure network: %w", err)
 	}
 	d.mu.Lock()

@@ -83,7 +83,7 @@ func (d *Driver) observe(h *nl.Handle) (view, error) {
 	}
 	for _, l := range v.links {
 		_, bridge, ok := vlanOf(l.Attrs().Name)
-		if !ok || d.can.guardWhy != "" || d.mark().whose(l, "") == ownerForeign {
+		if !ok || d.mark().whose(l, "") == ownerForeign {
 			continue
 		}
 		g := d.can.tags

@@ -140,13 +140,19 @@ func TestWhatTheKernelCanIsSaid(t *testing.T) {
 	}{
 		{kernelCan{}, "dropped where they come in"},
 		{kernelCan{filterWhy: "F"}, "dropped where they would leave the host (F)"},
-		{kernelCan{guardWhy: "G"}, "unless they have two tags (G)"},
-		{kernelCan{filterWhy: "F", guardWhy: "G"}, "not dropped (F; G)"},
+		{kernelCan{guardWhy: "G"}, "makes no networks (G)"},
 	} {
 		d := &Driver{driver: VLAN, why: "because", can: c.can}
 		if name, why := d.Driver(); name != VLAN || !strings.HasPrefix(why, "because; ") || !strings.HasSuffix(why, c.want) {
 			t.Errorf("%+v: %s", c.can, why)
 		}
+	}
+}
+
+func TestKernelWithoutGuardsGetsNoNetwork(t *testing.T) {
+	d := &Driver{driver: VLAN, can: kernelCan{guardWhy: "G"}}
+	if _, err := d.Ensure(t.Context(), hostops.NetworkSpec{Reservation: "r", VLAN: 20}); err == nil || !strings.Contains(err.Error(), "cannot isolate clusters, because G") {
+		t.Errorf("got %v, want a refusal", err)
 	}
 }
 

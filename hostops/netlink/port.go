@@ -29,10 +29,8 @@ func (d *Driver) ensurePort(h *nl.Handle, s hostops.NetworkSpec, u underlay, bri
 		return err
 	}
 	// Before it is on the bridge: no frame passes without it.
-	if d.can.guardWhy == "" {
-		if err := d.can.tags.ensure(h, have); err != nil {
-			return err
-		}
+	if err := d.can.tags.ensure(h, have); err != nil {
+		return err
 	}
 	if have.Attrs().MasterIndex != bridge.Attrs().Index {
 		if err := h.LinkSetMaster(have, bridge); err != nil {

@@ -278,8 +278,12 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 	return spec, k.errs
 }
 
-// applyUsers returns the accounts after the change. New ones come last.
+// applyUsers returns the accounts after the change. New ones come last. If no account changes, the result shares its
+// memory with users.
 func (c Change) applyUsers(k *checker, users []User) []User {
+	if len(c.Users)+len(c.RemoveUsers) == 0 {
+		return slices.Clip(users)
+	}
 	users = append(slices.Grow(users[:0:0], len(users)+len(c.Users)), users...)
 	at := func(name string) int { return slices.IndexFunc(users, func(u User) bool { return u.Name == name }) }
 	for i, name := range c.RemoveUsers {

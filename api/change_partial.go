@@ -47,6 +47,9 @@ func (c Change) Resolve(spec Spec) (Change, []FieldError) {
 
 // addedUsers returns those of AddUsers that a cluster lacks. It refuses a name that is another person's.
 func (c Change) addedUsers(k *checker, present []User) (added []User) {
+	if len(c.AddUsers) == 0 {
+		return nil
+	}
 	at := indexByName(present)
 	for i, u := range c.AddUsers {
 		switch j, exists := at[u.Name]; {
@@ -76,6 +79,9 @@ func (u User) describes(existing User) bool {
 
 // editedUsers returns the accounts that EditUsers names, as they become.
 func (c Change) editedUsers(k *checker, present []User) (edited []User) {
+	if len(c.EditUsers) == 0 {
+		return nil
+	}
 	at := indexByName(present)
 	for i, e := range c.EditUsers {
 		j, exists := at[e.Name]

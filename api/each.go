@@ -27,6 +27,14 @@ func (s Spec) For(u User) Spec {
 	return s
 }
 
+// Equal reports whether two accounts have the same value in each field. Nil keys differ from an empty list of keys.
+func (u *User) Equal(other *User) bool {
+	samePerson := u.Name == other.Name && u.Member == other.Member && u.Person == other.Person
+	sameRights := u.Admin == other.Admin && u.Link == other.Link
+	sameKeys := u.OwnKeys == other.OwnKeys && (u.Keys == nil) == (other.Keys == nil) && slices.Equal(u.Keys, other.Keys)
+	return samePerson && sameRights && sameKeys
+}
+
 // SharesKey is true of accounts that the same ssh key opens.
 func (u User) SharesKey(other User) bool {
 	return slices.ContainsFunc(u.Keys, func(a string) bool {

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"vcn/internal/lazyregexp"
+	"vcn/internal/lists"
 )
 
 // Limits of a specification.
@@ -157,8 +158,8 @@ func (s Spec) Validate() []FieldError { return s.validate(len(s.Each) == 0 && !s
 // member left the project.
 func (s Spec) ValidateBooked() []FieldError { return s.validate(false, nil) }
 
-// ValidateChanged is ValidateBooked for a specification that a change has made of a stored one. It does not parse the
-// stored ssh keys again, which a large course has a thousand of on each date.
+// ValidateChanged is ValidateBooked for a specification that a change has made of a stored one. It does not check the
+// stored ssh keys and people again.
 func (s Spec) ValidateChanged(stored Spec) []FieldError { return s.validate(false, stored.Users) }
 
 func (s Spec) validate(needsUsers bool, stored []User) []FieldError {
@@ -365,25 +366,33 @@ func (c *checker) users(field string, users []User, keyless bool) {
 		c.bad(field, fmt.Sprintf("%d users", len(users)), fmt.Sprintf("at most %d", AccountsMax))
 		return
 	}
-	seen, storedKeys := make(map[string]bool, len(users)), make(map[string][]string, len(c.stored))
-	for i := range c.stored {
-		if u := &c.stored[i]; len(u.Keys) > 0 {
-			storedKeys[u.Name] = u.Keys
-		}
+	// An account that equals a stored one needs no check of its person and its keys. A large course has a thousand
+	// such accounts on each occurrence.
+	prefix, suffix := lists.CommonEnds(c.stored, users, (*User).Equal)
+	storedKeys := map[string][]string{}
+	for _, u := range c.stored[prefix : len(c.stored)-suffix] {
+		storedKeys[u.Name] = u.Keys
+	}
+	seen := map[string]bool{} // has only the names of changed accounts, because the stored names are unique
+	for _, u := range users[prefix : len(users)-suffix] {
+		seen[u.Name] = false
 	}
 	for i := range users {
 		u, before := &users[i], len(c.errs)
+		repeated, isChanged := seen[u.Name]
 		if want := AccountFault(u.Name); want != "" {
 			c.bad(".name", u.Name, want)
-		} else if seen[u.Name] {
+		} else if repeated {
 			c.bad(".name", u.Name, "a name no other user has")
 		}
-		seen[u.Name] = true
-		c.identity(".person", u.Person)
-		hasNewKeys := len(u.Keys) > 0 && !slices.Equal(u.Keys, storedKeys[u.Name])
-		lacksKeys := len(u.Keys) == 0 && !keyless && !u.Link
-		if hasNewKeys || lacksKeys {
-			c.keys(".keys", u.Keys)
+		if isChanged {
+			seen[u.Name] = true
+			c.identity(".person", u.Person)
+			hasNewKeys := len(u.Keys) > 0 && !slices.Equal(u.Keys, storedKeys[u.Name])
+			lacksKeys := len(u.Keys) == 0 && !keyless && !u.Link
+			if hasNewKeys || lacksKeys {
+				c.keys(".keys", u.Keys)
+			}
 		}
 		for k := before; k < len(c.errs); k++ { // formatting the path of each account would take longer than its checks
 			c.errs[k].Field = fmt.Sprintf("%s[%d]%s", field, i, c.errs[k].Field)

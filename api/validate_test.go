@@ -32,3 +32,13 @@ func TestValidateChangedChecksKeysThatAreNotStored(t *testing.T) {
 		t.Errorf("the wrong fields are %q, want %q", got, want)
 	}
 }
+
+func TestValidateChangedFindsANameThatAStoredAccountHas(t *testing.T) {
+	ana, otherAna := User{Name: "ana"}, User{Name: "ana", Admin: true}
+	for _, users := range [][]User{{ana, otherAna}, {otherAna, ana}} {
+		errs := Spec{Users: users}.ValidateChanged(Spec{Users: []User{ana}})
+		if !slices.ContainsFunc(errs, func(e FieldError) bool { return e.Field == "users[1].name" }) {
+			t.Errorf("the second account of %v is accepted: %v", users, errs)
+		}
+	}
+}

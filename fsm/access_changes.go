@@ -216,7 +216,7 @@ func accountGrants(r, other *model.Reservation) (grants []model.Grant) {
 	}
 	for i := range r.Spec.Users {
 		u := &r.Spec.Users[i]
-		if same := others[u.Name]; same == nil || !equalRequestedUsers(u, same) {
+		if same := others[u.Name]; same == nil || !u.Equal(same) {
 			grants = append(grants, userGrants(r, u)...)
 		}
 	}

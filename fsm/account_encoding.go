@@ -6,6 +6,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm/model"
+	"vcn/internal/lists"
 )
 
 // A thousand accounts are some hundred KiB of a specification. So a log entry has them at most once,
@@ -73,7 +74,9 @@ type AccountChanges struct {
 // Against returns the same change of was, if possible with only the accounts that differ.
 func (c ReservationChange) Against(was *model.Reservation) ReservationChange {
 	var d AccountChanges
-	before, after := DifferingAccounts(was.Spec.Users, c.Spec.Users)
+	old, now := was.Spec.Users, c.Spec.Users
+	prefix, suffix := lists.CommonEnds(old, now, (*api.User).Equal)
+	before, after := old[prefix:len(old)-suffix], now[prefix:len(now)-suffix]
 	had, stays := byName(before), byName(after)
 	for _, u := range before {
 		if _, ok := stays[u.Name]; !ok {
@@ -85,7 +88,10 @@ func (c ReservationChange) Against(was *model.Reservation) ReservationChange {
 			d.Set = append(d.Set, u)
 		}
 	}
-	if slices.EqualFunc(d.applyTo(was.Spec.Users), c.Spec.Users, func(a, b api.User) bool { return a.Name == b.Name }) {
+	// AccountChanges can neither reorder accounts, nor put a new one before one that stays.
+	keepsOrder := slices.EqualFunc(d.applyTo(before), after, func(a, b api.User) bool { return a.Name == b.Name })
+	adds := len(after) > len(before)-len(d.Remove)
+	if keepsOrder && (!adds || suffix == 0) {
 		c.Spec.Users, c.Accounts = nil, &d
 	}
 	return c

@@ -150,7 +150,7 @@ func (t *tx) reconcileLinks() {
 			continue
 		}
 		now, ok := w.row.(*model.Reservation)
-		if !ok || !now.KeepsLinks() || !slices.EqualFunc(old.Spec.Users, now.Spec.Users, sameHolder) {
+		if !ok || !now.KeepsLinks() || !sameHolders(old.Spec.Users, now.Spec.Users) {
 			courses = append(courses, old.Course())
 		}
 	}
@@ -162,6 +162,11 @@ func (t *tx) reconcileLinks() {
 }
 
 func sameHolder(a, b api.User) bool { return HolderOf(a) == HolderOf(b) }
+
+// sameHolders reports whether two lists have the same people's accounts in the same order.
+func sameHolders(a, b []api.User) bool {
+	return SameAccounts(a, b) || slices.EqualFunc(a, b, sameHolder)
+}
 
 func (r reader) hasLinks(course string) bool {
 	for range scan[model.Link](r, tabLinks, "id", key(course)) {

@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm/model"
+	"vcn/internal/lists"
 )
 
 // The occurrences and openings of a course usually have the same accounts, and a thousand accounts take some hundred
@@ -60,41 +61,11 @@ func (a accountSet) ref() (ref accountsRef) {
 // equal reports whether a snapshot would have the same bytes for a and b. Apply compares many lists, and
 // reflect.DeepEqual is too slow for that.
 func (a accountSet) equal(b accountSet) bool {
-	return equalLists(a.Requested, b.Requested, equalRequestedUsers) &&
-		equalLists(a.Users, b.Users, equalUsers) &&
-		equalLists(a.Codes, b.Codes, equalCodes) &&
+	return SameAccounts(a.Requested, b.Requested) &&
+		lists.Equal(a.Users, b.Users, (*model.User).Equal) &&
+		lists.Equal(a.Codes, b.Codes, equalCodes) &&
 		maps.Equal(a.Left, b.Left) &&
 		maps.Equal(a.LeftMembers, b.LeftMembers)
-}
-
-// equalLists distinguishes a nil list from an empty one, as snapshots do.
-func equalLists[T any](a, b []T, equal func(x, y *T) bool) bool {
-	if len(a) != len(b) || (a == nil) != (b == nil) {
-		return false
-	}
-	if len(a) > 0 && &a[0] == &b[0] {
-		return true
-	}
-	for i := range a {
-		if !equal(&a[i], &b[i]) {
-			return false
-		}
-	}
-	return true
-}
-
-func equalKeys(a, b []string) bool { return (a == nil) == (b == nil) && slices.Equal(a, b) }
-
-func equalRequestedUsers(a, b *api.User) bool {
-	samePerson := a.Name == b.Name && a.Member == b.Member && a.Person == b.Person
-	sameRights := a.Admin == b.Admin && a.Link == b.Link
-	sameKeys := a.OwnKeys == b.OwnKeys && equalKeys(a.Keys, b.Keys)
-	return samePerson && sameRights && sameKeys
-}
-
-func equalUsers(a, b *model.User) bool {
-	sameAccount := a.Name == b.Name && a.UID == b.UID && a.Gone == b.Gone
-	return sameAccount && a.Admin == b.Admin && equalKeys(a.Keys, b.Keys)
 }
 
 func equalCodes(a, b *model.Code) bool {
@@ -108,18 +79,13 @@ func withoutRepeatedAccounts(rows []*model.Reservation) []*model.Reservation {
 }
 
 // SameAccounts reports whether two lists of accounts are equal. It takes constant time if they share their memory.
-func SameAccounts(a, b []api.User) bool { return equalLists(a, b, equalRequestedUsers) }
+func SameAccounts(a, b []api.User) bool { return lists.Equal(a, b, (*api.User).Equal) }
 
 // DifferingAccounts returns two lists without the accounts with which both begin, and those with which both end. What
 // is left of a large course after a change is usually a few accounts.
 func DifferingAccounts(a, b []api.User) (restOfA, restOfB []api.User) {
-	for len(a) > 0 && len(b) > 0 && equalRequestedUsers(&a[0], &b[0]) {
-		a, b = a[1:], b[1:]
-	}
-	for len(a) > 0 && len(b) > 0 && equalRequestedUsers(&a[len(a)-1], &b[len(b)-1]) {
-		a, b = a[:len(a)-1], b[:len(b)-1]
-	}
-	return a, b
+	prefix, suffix := lists.CommonEnds(a, b, (*api.User).Equal)
+	return a[prefix : len(a)-suffix], b[prefix : len(b)-suffix]
 }
 
 // findEqualAccounts returns the first of the candidates that has the same accounts as r, or nil.

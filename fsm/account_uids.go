@@ -121,7 +121,7 @@ func (t *tx) numberAccounts(r *model.Reservation, keep int) {
 		return
 	}
 	r.Users = slices.Clone(r.Users)
-	members, taken, writes := membersByAccount(r), map[int]bool{}, len(t.writes)
+	members, taken, writes := membersByAccount(r), make(map[int]bool, len(r.Users)), len(t.writes)
 	local := localUIDMax
 	for i := range r.Users {
 		u := &r.Users[i]

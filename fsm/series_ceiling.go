@@ -109,7 +109,7 @@ func equalCeilings(a, b *model.Ceiling) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	sameAccounts := a.AllMembers == b.AllMembers && equalLists(a.Users, b.Users, equalRequestedUsers)
+	sameAccounts := a.AllMembers == b.AllMembers && SameAccounts(a.Users, b.Users)
 	sameNetwork := slices.Equal(a.Reach, b.Reach) && slices.Equal(a.ReachFrom, b.ReachFrom) && slices.Equal(a.Expose, b.Expose)
 	return a.From == b.From && sameAccounts && sameNetwork && slices.Equal(a.Volumes, b.Volumes)
 }

@@ -221,9 +221,7 @@ func equalEnds(a, b reflect.Value) (e ends) {
 	if a.Kind() != reflect.Slice || b.Kind() != reflect.Slice {
 		return e
 	}
-	equal := func(i, k int) bool {
-		return reflect.DeepEqual(a.Index(i).Addr().Interface(), b.Index(k).Addr().Interface())
-	}
+	equal := elementComparer(a, b)
 	shorter := min(a.Len(), b.Len())
 	for e.first < shorter && equal(e.first, e.first) {
 		e.first++
@@ -235,6 +233,22 @@ func equalEnds(a, b reflect.Value) (e ends) {
 		e.last++
 	}
 	return e
+}
+
+// elementComparer returns a function that reports whether element i of a equals element k of b. Reflection is too slow for
+// the accounts of a large course.
+func elementComparer(a, b reflect.Value) func(i, k int) bool {
+	switch x := a.Interface().(type) {
+	case []api.User:
+		y := b.Interface().([]api.User)
+		return func(i, k int) bool { return x[i].Equal(&y[k]) }
+	case []model.User:
+		y := b.Interface().([]model.User)
+		return func(i, k int) bool { return x[i].Equal(&y[k]) }
+	}
+	return func(i, k int) bool {
+		return reflect.DeepEqual(a.Index(i).Addr().Interface(), b.Index(k).Addr().Interface())
+	}
 }
 
 func elementName(e reflect.Value) string {

@@ -111,6 +111,13 @@ type User struct {
 	Gone bool
 }
 
+// Equal reports whether two accounts have the same value in each field. Nil keys differ from an empty list of keys.
+func (u *User) Equal(other *User) bool {
+	sameAccount := u.Name == other.Name && u.UID == other.UID && u.Gone == other.Gone
+	sameKeys := (u.Keys == nil) == (other.Keys == nil) && slices.Equal(u.Keys, other.Keys)
+	return sameAccount && u.Admin == other.Admin && sameKeys
+}
+
 // Code is a one-time code, with which somebody sets the key of an account that a reservation does
 // not have yet. It ends when the account is there, which is how it is used, and with the reservation.
 type Code struct {

@@ -308,13 +308,26 @@ func (r reader) VolumeClash(project, id string, mounts []api.VolumeMount, from, 
 		if !ok {
 			return fmt.Errorf("%w: project %s has none named %s", ErrNoVolume, project, m.Name)
 		}
-		for _, o := range r.usersOf(v) {
-			if oFrom, oUntil, holds := holdsData(o); o.ID != id && holds && from.Before(oUntil) && oFrom.Before(until) {
-				return &VolumeClash{Volume: v.Name, Reservation: o.Name, From: oFrom, Until: oUntil}
-			}
+		if users := usersAmong(r.holdingData(project, id, from, until), v); len(users) > 0 {
+			clash := &VolumeClash{Volume: v.Name, Reservation: users[0].Name}
+			clash.From, clash.Until, _ = holdsData(users[0])
+			return clash
 		}
 	}
 	return nil
+}
+
+// holdingData yields the reservations of a project that need any data volume within [from, until), except the one with an ID.
+func (r reader) holdingData(project, except string, from, until time.Time) iter.Seq[*model.Reservation] {
+	return func(yield func(*model.Reservation) bool) {
+		for o := range scan(r, tabReservations, "mounting", key(project)) {
+			oFrom, oUntil, holds := holdsData(o)
+			overlaps := holds && from.Before(oUntil) && oFrom.Before(until)
+			if overlaps && o.ID != except && !yield(o) {
+				return
+			}
+		}
+	}
 }
 
 // takeVolumes is called for a reservation that was saved with a slot, or in the waitlist. It returns

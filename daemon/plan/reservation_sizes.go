@@ -87,6 +87,12 @@ func (r *round) largestSizes(d *draft, slots []slotTimes, fits func(api.Spec) bo
 		s = doubleIncrease(d.spec, s)
 		return fits(s) && r.couldAutoscale(d, s)
 	}
+	// Usually the best frontend and the best disks fit together, which saves trying the frontend alone.
+	if frontends := d.largerFrontends(best); len(frontends) > 0 {
+		if both := d.largerDisks(frontends[0]); len(both) > 0 && hasSpareRoom(both[0]) {
+			return both[0], true
+		}
+	}
 	for _, larger := range []func(api.Spec) []api.Spec{d.largerFrontends, d.largerDisks} {
 		options := larger(best)
 		if i := slices.IndexFunc(options, hasSpareRoom); i >= 0 {
@@ -152,8 +158,10 @@ func (r *round) placeLargest(drafts []*draft, s *model.Series) (placed, error) {
 	}
 	sizes, ok := r.largestSizes(drafts[0], slots, func(sizes api.Spec) bool {
 		b, err := dry.placeDrafts(least.withSizes(sizes), nil)
-		// The state has limits that placement does not know, such as that of parked disks.
-		return err == nil && r.state.View().DryRun().Apply(b.command(s), r.now) == nil
+		if err != nil || drafts[0].onlyHostsLimitSizes() {
+			return err == nil
+		}
+		return r.state.View().DryRun().Apply(b.command(s), r.now) == nil
 	})
 	if ok {
 		if b, err := r.placeDrafts(least.withSizes(sizes), nil); err == nil {
@@ -165,6 +173,13 @@ func (r *round) placeLargest(drafts []*draft, s *model.Series) (placed, error) {
 		}
 	}
 	return r.place(drafts)
+}
+
+// onlyHostsLimitSizes reports whether the state accepts all sizes of a placed draft that fit on the hosts. Otherwise it
+// has limits that placement does not know: those of the project, of parked disks, or of the volume that keeps the homes.
+func (d *draft) onlyHostsLimitSizes() bool {
+	projectHasNoLimits := d.quota == nil && !d.exempt
+	return projectHasNoLimits && d.parkFor == 0 && d.spec.KeptHomes() == ""
 }
 
 // withSizes returns the drafts with other sizes, each bound to the slot that it has got.

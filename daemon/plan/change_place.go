@@ -3,6 +3,7 @@ package plan
 import (
 	"maps"
 	"slices"
+	"sync"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -21,24 +22,30 @@ func (w *changePlan) place() error {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	s, err := w.site(w.r.ID, w.moves)
-	w.v = s.v
-	if err == nil {
-		err = checkUnchanged(s.v, &w.r)
+	w.v = w.state.View()
+	load := sync.OnceValues(func() (site, error) { return w.siteAt(w.v, w.r.ID, w.moves) })
+	if err := checkUnchanged(w.v, &w.r); err != nil {
+		return err
 	}
-	if err == nil {
-		err = w.homesFit(s)
+	if err := w.homesFit(load); err != nil {
+		return err
 	}
-	switch {
+	if w.r.State == api.StateBooked {
+		return w.placePromise(load)
+	}
+	switch s, err := load(); {
 	case err != nil:
 		return err
 	case w.r.State == api.StateParked:
 		return w.placeParked(s)
-	case w.r.State == api.StateBooked:
-		return w.placePromise(s)
+	default:
+		return w.placeRunning(s)
 	}
-	return w.placeRunning(s)
 }
+
+// siteLoader returns the site of a change. Its first call copies the timelines that have changed, and a change that needs no
+// more capacity saves that.
+type siteLoader func() (site, error)
 
 // placeWaiting changes a reservation in the waitlist. The new version must fit on empty hosts, or it
 // would wait in vain and keep others out.
@@ -80,24 +87,28 @@ func (w *changePlan) keepBeyond(booked []calendar.Booking, s site) {
 
 // placePromise places all nodes anew. Nodes keep their seats where possible. A promise that is only
 // renamed, shortened or prolonged keeps its lead time.
-func (w *changePlan) placePromise(s site) error {
+func (w *changePlan) placePromise(load siteLoader) error {
 	if !w.times.start.Equal(w.r.Start) || w.nodesDiffer() {
 		d := &draft{spec: w.cmd.Spec, rolls: w.cmd.Rolls, recipes: digests(w.cmd.Recipes), nodes: w.cmd.Nodes, pinStorage: w.r.Kept}
 		w.times.lead = w.lead.of(w.v, d, w.now)
 		w.times.provision = latest(w.times.start.Add(-w.times.lead), earliest(w.now, w.times.start))
 	}
 	w.cmd.Provision, w.cmd.Lead = w.times.provision, w.times.lead
-	if err := volumesTaken(s.v, w.changed(), w.times); err != nil {
+	if err := volumesTaken(w.v, w.changed(), w.times); err != nil {
 		return err
 	}
 	q := placeRequest(nodeRequests(w.cmd.Nodes, true), w.times)
-	q.HomeStore = homeStore(s.v, &w.cmd.Spec)
-	if err := w.quota().check(w.demand(w.cmd.Nodes, w.times.end)); err != nil {
-		return w.searchLater(s, err, q)
-	}
-	if same := sameSeats(q.Nodes); seatsGood(w.v, w.r.ID, w.cmd.Nodes) && len(calendar.Beyond(same.Bookings(q), s.held)) == 0 {
-		w.keepBeyond(nil, s) // it holds all that it needs
+	q.HomeStore = homeStore(w.v, &w.cmd.Spec)
+	overQuota := w.checkQuota(w.demand(w.cmd.Nodes, w.times.end))
+	if overQuota == nil && w.holdsAll(q) {
 		return nil
+	}
+	s, err := load()
+	if err != nil {
+		return err
+	}
+	if overQuota != nil {
+		return w.searchLater(s, overQuota, q)
 	}
 	plan, err := s.inv.Plan(q)
 	if err != nil {
@@ -109,6 +120,14 @@ func (w *changePlan) placePromise(s site) error {
 	sit(w.cmd.Nodes, plan)
 	w.keepBeyond(plan.Bookings(q), s)
 	return nil
+}
+
+// holdsAll reports whether the nodes can keep their hosts, and the reservation has booked all that they need there.
+func (w *changePlan) holdsAll(q placement.Request) bool {
+	if !seatsGood(w.v, w.r.ID, w.cmd.Nodes) {
+		return false
+	}
+	return len(calendar.Beyond(sameSeats(q.Nodes).Bookings(q), heldWithoutExtras(w.v, w.r.ID))) == 0
 }
 
 // placeParked changes how long the disks of a parked cluster are kept. They stay where they are.

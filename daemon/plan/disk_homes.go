@@ -224,10 +224,17 @@ func (w *changePlan) checkHomes() error {
 }
 
 // homesFit refuses storage for the homes that is not there. It leaves out the slot of homes that the frontend books.
-func (w *changePlan) homesFit(s site) error {
+func (w *changePlan) homesFit(load siteLoader) error {
 	size, kept := int64(w.cmd.Spec.HomeSize()), w.cmd.Spec.KeptHomes() != ""
-	disk, exists := s.v.HomeDisk(&w.r)
+	disk, exists := w.v.HomeDisk(&w.r)
 	room := func(size int64, from, until time.Time) error {
+		if size <= 0 {
+			return nil
+		}
+		s, err := load()
+		if err != nil {
+			return err
+		}
 		return homesRoom(s.v, s.inv, s.held, disk.Location().Server(), size, from, until)
 	}
 	switch {

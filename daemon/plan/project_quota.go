@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"errors"
+	"reflect"
 	"time"
 
 	"vcn/api"
@@ -234,6 +235,15 @@ func (w *changePlan) quota() *quota {
 		return q.beside(w.r.ExtraShare(w.r.Nodes))
 	}
 	return q
+}
+
+// checkQuota returns a *limitError if the limits of the project do not allow the changed reservation a demand. A reservation
+// may always keep what it holds, so an unchanged demand does not need the project's timeline.
+func (w *changePlan) checkQuota(d model.Demand) error {
+	if reflect.DeepEqual(d.Share(), w.r.Share()) {
+		return nil
+	}
+	return w.quota().check(d)
 }
 
 // demand returns what the reservation needs with some nodes, until an end.

@@ -158,7 +158,11 @@ type site struct {
 
 // site returns the latest state for the owner of some bookings, after the moves m.
 func (p *Planner) site(owner string, m relocations) (site, error) {
-	v := p.state.View()
+	return p.siteAt(p.state.View(), owner, m)
+}
+
+// siteAt is site for a View that the caller has taken under the planner's lock.
+func (p *Planner) siteAt(v *fsm.View, owner string, m relocations) (site, error) {
 	s := site{v: v, inv: forOwner(v, p.inv.sync(v).Clone(), owner), held: heldWithoutExtras(v, owner)}
 	if err := m.lay(v, s.inv); err != nil {
 		return s, err

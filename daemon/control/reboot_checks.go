@@ -36,10 +36,10 @@ func (c *Control) rebootWaitsFor(v *fsm.View, h *model.Host) string {
 // an operator knows.
 func (c *Control) whyUnsafe(v *fsm.View, h *model.Host) string {
 	members := c.membersByID()
-	for _, other := range v.Machines() {
+	for other := range v.EachHost() {
 		alive := other.Status == model.HostAlive && members[other.ID].staysUp()
 		switch {
-		case alive || other.Status == model.HostForgotten:
+		case alive, other.Shared, other.Status == model.HostForgotten:
 		case other.ID == h.ID:
 			return "it does not answer"
 		case !other.IsCordoned():

@@ -73,11 +73,12 @@ func accountsWithKeyOf(v *fsm.View, p *model.Person) []api.PersonAccount {
 
 // accountsWhere returns the accounts that match and can still be used, once for all dates of a course.
 func accountsWhere(v *fsm.View, matches func(api.User) bool) (accounts []api.PersonAccount) {
-	seen := map[[2]string]bool{}
+	seen, searched := map[[2]string]bool{}, map[string][]api.User{}
 	for r := range v.EachReservation() {
-		if !r.KeepsLinks() {
+		if !r.KeepsLinks() || fsm.SameAccounts(searched[r.Course()], r.Spec.Users) {
 			continue
 		}
+		searched[r.Course()] = r.Spec.Users
 		for _, u := range r.Spec.Users {
 			if id := [2]string{r.Course(), u.Name}; !seen[id] && matches(u) {
 				seen[id] = true

@@ -80,9 +80,12 @@ func (svc *Service) RemovePerson(ctx context.Context, who caller.Caller, text st
 func cancelledRuns(before, after *fsm.View, person string) (cancelled []api.PersonBooking) {
 	p, _ := before.Person(person)
 	isCancelled := func(r *model.Reservation) bool {
+		if r.Spec.Run == nil || r.Placed() {
+			return false
+		}
 		now, _ := after.Reservation(r.ID) // the state keeps only its latest cancellations
 		isTheirs := before.OwnershipOf(r).Owner == person || runsAs(r, &p)
-		return r.Spec.Run != nil && !r.Placed() && !isBooked(&now) && isTheirs
+		return !isBooked(&now) && isTheirs
 	}
 	for _, b := range before.BookedWhere(isCancelled) {
 		cancelled = append(cancelled, showBooking(b))
@@ -113,15 +116,13 @@ func (svc *Service) findAmong(people []model.Person, text string) (model.Person,
 	// The bar of somebody whose record is erased has only the id that follows from the subject.
 	ids := []string{text, fsm.PersonID(svc.issuer, text), fsm.PersonID(api.IssuerInvited, text)}
 	isNamed := func(name string) bool { return strings.EqualFold(name, text) }
-	var identified, named, similar []model.Person
+	var identified, named []model.Person
 	for _, p := range people {
-		switch names := namesOf(&p); {
+		switch {
 		case slices.Contains(ids, p.ID), text != "" && p.Subject == text:
 			identified = append(identified, p)
-		case slices.ContainsFunc(names, isNamed):
+		case slices.ContainsFunc(namesOf(&p), isNamed):
 			named = append(named, p)
-		case resembles(text, names):
-			similar = append(similar, p)
 		}
 	}
 	found := identified
@@ -131,6 +132,7 @@ func (svc *Service) findAmong(people []model.Person, text string) (model.Person,
 	switch len(found) {
 	case 0:
 		p := refusal.Advise(api.CodeNotFound, fmt.Sprintf("nobody is known as %.100q", text), wording.Listed("person list"))
+		similar := slices.DeleteFunc(slices.Clone(people), func(other model.Person) bool { return !resembles(text, namesOf(&other)) })
 		p.Reasons = candidates(similar, "did you mean %s?")
 		return model.Person{}, p
 	case 1:

@@ -42,6 +42,22 @@ var changes = []story{
 		{member, "vcnctl offer show {offer}", "getOffer"},
 		{member, "vcnctl offer release {offer}", "releaseOffer"},
 	},
+	{ // the life of a cluster in the web UI
+		{member, "POST /reserve name={new}&workers=2&for=8h&rolls=slurm", ""},
+		{member, "POST /clusters/{new}/end end={tomorrow}T23:00&preview=yes", ""},
+		{member, "POST /clusters/{new}/end end={tomorrow}T23:00", ""},
+		{member, "POST /clusters/{new}/workers count-compute=3", ""},
+		{member, "POST /clusters/{new}/sure do=park&for=2d", ""},
+		{member, "POST /clusters/{new}/resume for=2h", ""},
+		{member, "POST /clusters/{new}/sure do=release", ""},
+	},
+	{ // a new course in the web UI
+		{member, "POST /reserve name={new}&workers=2&start={soon}T14:00&for=2h&repeat=FREQ%3DWEEKLY&times=12", ""},
+		{member, "POST /calendar/{newDate} start={soon}T15:00", ""},
+		{member, "POST /courses/{new}/change from=16:00&until=18:00&count-compute=2&dates=following", ""},
+		{member, "POST /courses/{new}/add id={new}&start={far}T14:00&for=2h", ""},
+		{member, "POST /courses/{new}/cancel do=sure", ""},
+	},
 	{ // a new course
 		{member, "vcnctl reserve {new} --start {soon}T14:00 --for 2h --repeat FREQ=WEEKLY;COUNT=12 --workers 2 --no-wait", ""},
 		{member, "vcnctl series add {new} --start {far}T14:00 --no-wait", "addDate"},
@@ -57,6 +73,7 @@ var changes = []story{
 		{member, "vcnctl user links lecture {new} --revoke", "revokeLink"},
 		{member, "vcnctl user remove lecture {new} --series --no-wait --yes", ""},
 		{member, "POST /courses/{lecture}/people/add people={new}-b@uni.example&do=sure", ""},
+		{member, "POST /courses/{lecture}/people/{new}-b/remove dates=following", ""},
 		{student, `PUT /v1/workspaces/{lecture}_student1/keys {"keys":["{key}"]}`, ""},
 	},
 	{ // the dates of the large course

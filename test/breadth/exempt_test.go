@@ -8,7 +8,9 @@ import (
 // exempt has the routes, commands and pages that are not timed, by the reason. A name that ends in * stands for all
 // that begin like it. Routes go by the ids of their operations.
 //
-// The forms of the web UI need no entry: each one requests routes that are timed, and ends on a page that is.
+// The forms of the web UI need no entry. A form only calls routes of the API, each of which is timed or listed here, and
+// then leads to a page that is timed. The everyday forms that call several routes, such as those that reserve, change and
+// release, also have steps in changes.
 var exempt = map[string][]string{
 	"a frontend does the work, and the site's size does not matter to it": {
 		"openApp", "deleteFile", "listFiles", "makeFolder", "downloadFolder", "collectWork", "downloadFile", "uploadFile", "copyFile", "makeMaterial",

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math/big"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -90,7 +91,7 @@ func (q PriceRequest) Resolve() (PriceList, []FieldError) {
 		case thousandsShape.MatchString(text):
 			c.bad("rates."+resource, text, dotted+" or "+strings.Replace(text, ",", "", 1)+": the comma could mean either")
 		default:
-			l.Rates[resource] = decimalText(exact(dotted), 9)
+			l.Rates[resource] = decimalText(exact(dotted), ratePlaces)
 		}
 	}
 	return l, c.errs
@@ -108,14 +109,30 @@ func (l PriceList) String() string {
 // Rate returns the price of one hour of a resource.
 func (l PriceList) Rate(resource string) string { return cmp.Or(l.Rates[resource], "0") }
 
+// ratePlaces is the largest number of decimal places in a rate.
+const ratePlaces = 9
+
+// AmountParts is the number of parts in one unit of a currency. The price of a second, also of a MiB second, is a whole
+// number of parts. Sums of parts are therefore exact, and much cheaper than sums of fractions.
+const AmountParts = 1e9 * 3600 * 1024
+
 // Amount returns the exact price of some seconds of a resource. Those of memory and storage are MiB seconds.
 func (l PriceList) Amount(resource string, seconds int64) *big.Rat {
-	hour := int64(3600)
+	return AmountOf(l.Parts(resource, seconds))
+}
+
+// AmountOf returns the amount of a number of parts. See AmountParts.
+func AmountOf(parts *big.Int) *big.Rat { return new(big.Rat).SetFrac(parts, big.NewInt(AmountParts)) }
+
+// Parts returns what Amount returns, as a number of parts.
+func (l PriceList) Parts(resource string, seconds int64) *big.Int {
+	whole, fraction, _ := strings.Cut(l.Rate(resource), ".")
+	rate, _ := strconv.ParseInt(whole+(fraction + "000000000")[:ratePlaces], 10, 64) // Resolve has checked the rate
+	parts := new(big.Int).Mul(big.NewInt(rate), big.NewInt(seconds))
 	if resource == BudgetMemory || resource == BudgetStorage {
-		hour <<= 10
+		return parts // the rate is that of 1024 MiB
 	}
-	rate := exact(l.Rate(resource))
-	return rate.Mul(rate, big.NewRat(seconds, hour))
+	return parts.Lsh(parts, 10)
 }
 
 // Money has a decimal amount for each currency, rounded to six places. vcn converts no currency.

@@ -48,24 +48,24 @@ func (r reader) splitByPrice(a Account, s Span, give func(Account, Span)) {
 	give(a, s.part(a.PricesFrom, s.Until))
 }
 
-// Bill is an exact sum of money, by currency.
-type Bill map[string]*big.Rat
+// Bill is an exact sum of money, by currency. It counts in parts: see api.AmountParts.
+type Bill map[string]*big.Int
 
 // Add adds the price of a sum. pool is that of its Account.
 func (b Bill) Add(l api.PriceList, pool string, s Sum) {
 	if l.Currency == "" {
 		return
 	} else if b[l.Currency] == nil {
-		b[l.Currency] = new(big.Rat)
+		b[l.Currency] = new(big.Int)
 	}
 	total := b[l.Currency]
 	if pool != "" {
-		total.Add(total, l.Amount(api.DeviceResource(pool), s.Of(calendar.Units)))
+		total.Add(total, l.Parts(api.DeviceResource(pool), s.Of(calendar.Units)))
 		return
 	}
 	for _, name := range []string{api.BudgetCores, api.BudgetMemory, api.BudgetStorage, api.BudgetClusters} {
 		if l.Rate(name) != "0" {
-			total.Add(total, l.Amount(name, s.Of(budgetResources[name])))
+			total.Add(total, l.Parts(name, s.Of(budgetResources[name])))
 		}
 	}
 }
@@ -77,7 +77,7 @@ func (b Bill) Money() api.Money {
 	}
 	out := api.Money{}
 	for _, currency := range slices.Sorted(maps.Keys(b)) {
-		out[currency] = api.FormatAmount(b[currency])
+		out[currency] = api.FormatAmount(api.AmountOf(b[currency]))
 	}
 	return out
 }

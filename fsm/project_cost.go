@@ -119,6 +119,10 @@ func (v *View) Spendings(reservations []*model.Reservation, groupOf func(*model.
 	prices, charged := v.Prices(), map[part]Sum{}
 	groups, since := map[string]string{}, map[string]time.Time{}
 	seconds, bills := map[string]int64{}, map[string]Bill{}
+	addCharged := func(group string, a Account, t Tally) {
+		k := part{group, a.Pool, a.PricesFrom}
+		charged[k] = charged[k].Plus(t.Charged(), 1)
+	}
 	for _, r := range reservations {
 		group, share := groupOf(r), r.Share()
 		if bills[group] == nil {
@@ -130,12 +134,18 @@ func (v *View) Spendings(reservations []*model.Reservation, groupOf func(*model.
 			since[r.Project] = r.Created
 		}
 		groups[r.ID] = group
+		unrecordedOf(r, now, func(a Account, whole Span) {
+			v.splitByPrice(a, whole, func(a Account, s Span) {
+				if !s.empty() {
+					addCharged(group, a, s.Tally)
+				}
+			})
+		})
 	}
 	for _, project := range slices.Sorted(maps.Keys(since)) {
-		for a, s := range v.Ledger(project, since[project].Truncate(24*time.Hour), Forever, now) {
-			if group, ok := groups[a.ID]; ok && !a.Volume {
-				k := part{group, a.Pool, a.PricesFrom}
-				charged[k] = charged[k].Plus(s.Charged(), 1)
+		for row := range v.ledgerRows(project, since[project], Forever) {
+			if group, ok := groups[row.ID]; ok && !row.Volume && len(row.Runs) > 0 {
+				addCharged(group, row.Account, row.total())
 			}
 		}
 	}

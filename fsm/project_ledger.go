@@ -291,9 +291,8 @@ func (r reader) Ledger(project string, since, until, now time.Time) iter.Seq2[Ac
 				more = yield(a, s)
 			}
 		}
-		last := monthOf(until.Add(-time.Second))
-		for row := range from[ledgerRow](r, tabLedger, "id", key(project, int(monthOf(since)))) {
-			if row.Project != project || row.Month > last || !more {
+		for row := range r.ledgerRows(project, since, until) {
+			if !more {
 				break
 			}
 			begin := row.Month.plus(0).Unix()
@@ -303,6 +302,42 @@ func (r reader) Ledger(project string, since, until, now time.Time) iter.Seq2[Ac
 		}
 		r.unrecorded(project, now, func(a Account, s Span) { r.splitByPrice(a, s, give) })
 	}
+}
+
+// ledgerRows yields a project's rows of the months that overlap [since, until).
+func (r reader) ledgerRows(project string, since, until time.Time) iter.Seq[*ledgerRow] {
+	last := monthOf(until.Add(-time.Second))
+	return func(yield func(*ledgerRow) bool) {
+		for row := range from(r, tabLedger, "id", key(project, int(monthOf(since)))) {
+			if row.Project != project || row.Month > last || !yield(row) {
+				return
+			}
+		}
+	}
+}
+
+// total returns the sum of the row's days.
+func (r *ledgerRow) total() (sum Tally) {
+	for i := range r.Runs {
+		sum = sum.Plus(r.Runs[i].Tally)
+	}
+	return sum
+}
+
+// RanEver returns the seconds that a project's nodes and their cores have run until now, as far back as the ledger goes.
+func (v *View) RanEver(project string, now time.Time) (nodeSeconds, cpuSeconds int64) {
+	var ran Sum
+	for row := range v.ledgerRows(project, time.Time{}, Forever) {
+		ran = ran.Plus(row.total().Ran, 1)
+	}
+	for r := range scan(v.reader, tabReservations, "metered", key(project)) {
+		unrecordedOf(r, now, func(_ Account, s Span) {
+			if !s.empty() {
+				ran = ran.Plus(s.Ran, 1)
+			}
+		})
+	}
+	return ran[SumNodes], ran[SumCores]
 }
 
 // Charged returns what is booked and not refunded in the days [from, until), up to now. With an owner it

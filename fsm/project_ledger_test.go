@@ -10,10 +10,13 @@ import (
 	"vcn/internal/calendar"
 )
 
-// tally sums the ledger of the project studio, of all times until now.
+// tally sums the ledger of the project studio, of all times until now. It checks that RanEver agrees.
 func (w *world) tally() (sum Tally) {
 	for _, s := range w.f.View().Ledger("studio", time.Time{}, Forever, w.now) {
 		sum = sum.Plus(s.Tally)
+	}
+	if nodes, cores := w.f.View().RanEver("studio", w.now); nodes != sum.Ran[SumNodes] || cores != sum.Ran[SumCores] {
+		w.t.Fatalf("RanEver has %d node seconds and %d core seconds, and the ledger has %v", nodes, cores, sum.Ran)
 	}
 	return sum
 }

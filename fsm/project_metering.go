@@ -59,27 +59,40 @@ func (t *tx) meterData(v *model.DataVolume) {
 // unrecorded gives what the reservations and data volumes of a project have accrued since they were saved.
 func (x reader) unrecorded(project string, now time.Time, give func(Account, Span)) {
 	for r := range scan[model.Reservation](x, tabReservations, "metered", key(project)) {
-		if r.State == api.StateBooked && now.Before(r.Start) && r.ParkedAt.IsZero() && len(r.Periods) == 0 {
-			continue // nothing has accrued, and a full calendar has mostly such bookings
-		}
-		for m := range metersOf(r) {
-			m.accrued(now, func(s Span) { give(clusterAccount(r, m.pool), s) })
-			if p := r.OpenPeriod(); p != nil {
-				give(clusterAccount(r, m.pool), periodSpan(p, model.Earliest(now, r.End.Add(r.Grace)), m))
-			}
-		}
+		unrecordedOf(r, now, give)
 	}
 	for v := range scan[model.DataVolume](x, tabDataVolumes, "name", key(project)) {
 		volumeAccrued(v, now, func(s Span) { give(volumeAccount(v), s) })
 	}
 }
 
+// unrecordedOf gives what a reservation has accrued since it was saved.
+func unrecordedOf(r *model.Reservation, now time.Time, give func(Account, Span)) {
+	if isRecordedInFull(r) {
+		return
+	}
+	if r.State == api.StateBooked && now.Before(r.Start) && r.ParkedAt.IsZero() && len(r.Periods) == 0 {
+		return // nothing has accrued, and a full calendar has mostly such bookings
+	}
+	for m := range metersOf(r) {
+		m.accrued(now, func(s Span) { give(clusterAccount(r, m.pool), s) })
+		if p := r.OpenPeriod(); p != nil {
+			give(clusterAccount(r, m.pool), periodSpan(p, model.Earliest(now, r.End.Add(r.Grace)), m))
+		}
+	}
+}
+
 // reservationByMetered has the reservations of which the ledger may lack something.
 func reservationByMetered(r *model.Reservation) string {
-	if !r.Live() && (!r.Metered.IsZero() || len(r.Periods) == 0) {
+	if isRecordedInFull(r) {
 		return ""
 	}
 	return key(r.Project, r.ID)
+}
+
+// isRecordedInFull reports whether a reservation is over, and the ledger has all of it.
+func isRecordedInFull(r *model.Reservation) bool {
+	return !r.Live() && (!r.Metered.IsZero() || len(r.Periods) == 0)
 }
 
 func clusterAccount(r *model.Reservation, pool string) Account {

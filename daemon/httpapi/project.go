@@ -222,7 +222,7 @@ func (s projectRoutes) listProjects(ctx context.Context, _ *nothing) (*listOf[ap
 		if p.Name != fsm.ProjectName(p.Name) { // it is removed
 			continue
 		}
-		p.NodeSeconds, p.CPUSeconds = present.RanEver(v, p.Name)
+		p.NodeSeconds, p.CPUSeconds = v.RanEver(p.Name, present.Now(v))
 		out = append(out, *p)
 	}
 	slices.SortFunc(out, func(a, b api.Project) int {

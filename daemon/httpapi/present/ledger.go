@@ -218,14 +218,6 @@ func ledgerTally(parts tallies, prices fsm.Prices) api.LedgerTally {
 		Refunded: sum(func(t fsm.Tally) fsm.Sum { return t.Refunded }), Charged: sum(fsm.Tally.Charged), Cost: bill.Money()}
 }
 
-// RanEver returns what has run for a project, as far back as the ledger goes.
-func RanEver(v *fsm.View, project string) (nodeSeconds, cpuSeconds int64) {
-	for _, s := range v.Ledger(project, time.Time{}, fsm.Forever, Now(v)) {
-		nodeSeconds, cpuSeconds = nodeSeconds+s.Ran[fsm.SumNodes], cpuSeconds+s.Ran[fsm.SumCores]
-	}
-	return nodeSeconds, cpuSeconds
-}
-
 // Prices returns all prices. It warns of a pool in the last list that no host has.
 func Prices(v *fsm.View) api.Prices {
 	prices, pools := v.Prices(), map[string]int{}

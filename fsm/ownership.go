@@ -12,12 +12,13 @@ import (
 
 // OwnershipOf returns whose a reservation is. Dates and openings belong to whom their course belongs.
 func (r reader) OwnershipOf(res *model.Reservation) caller.Ownership {
-	course := cmp.Or(res.Opens, res.Series)
-	if s, ok := first(r, tabSeries, "id", key(course)); ok {
-		return SeriesOwnership(s)
-	}
-	if opened, ok := first(r, tabReservations, "id", key(course)); ok {
-		res = opened
+	if course := cmp.Or(res.Opens, res.Series); course != "" {
+		if s, ok := first(r, tabSeries, "id", key(course)); ok {
+			return SeriesOwnership(s)
+		}
+		if opened, ok := first(r, tabReservations, "id", key(course)); ok {
+			res = opened
+		}
 	}
 	return caller.Ownership{Project: res.Project, Owner: res.Owner, CoOwners: res.CoOwners}
 }

@@ -17,20 +17,23 @@ import (
 // AllPeople returns, by id, everybody who has logged in, was added to a project, or was removed. Those without a
 // record of their own have no time Created.
 func (v *View) AllPeople() []model.Person {
-	ids := map[string]bool{}
-	for p := range v.EachPerson() {
-		ids[p.ID] = true
+	people := list(v.EachPerson())
+	listed := make(map[string]bool, len(people))
+	for i := range people {
+		listed[people[i].ID] = true
+	}
+	add := func(id string) {
+		if !listed[id] {
+			people, listed[id] = append(people, v.personOrID(id)), true
+		}
 	}
 	for m := range scan(v.reader, tabMembers, "id", "") {
-		ids[m.Person] = true
+		add(m.Person)
 	}
 	for _, bar := range v.PersonBars() {
-		ids[bar.Person] = true
+		add(bar.Person)
 	}
-	var people []model.Person
-	for _, id := range slices.Sorted(maps.Keys(ids)) {
-		people = append(people, v.personOrID(id))
-	}
+	slices.SortFunc(people, func(a, b model.Person) int { return strings.Compare(a.ID, b.ID) })
 	return people
 }
 

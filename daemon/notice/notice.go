@@ -43,19 +43,19 @@ func ForPerson(v *fsm.View, person string, from, to time.Time) (out []Personal) 
 	if !ok {
 		return nil
 	}
-	inProject := map[string]bool{}
+	roles := map[string]api.ProjectRole{}
 	for _, m := range v.RolesOf(person) {
-		inProject[m.Project] = true
+		roles[m.Project] = m.Role
 	}
-	events := v.LastEvents(math.MaxInt, func(e *model.Event) bool { return e.Time.After(from) && has(*e, owners) })
-	for _, e := range append(events, Reminders(v, from, to)...) {
+	isTold := func(e model.Event) bool {
 		n := Of(v, e)
-		if !inProject[n.ProjectID()] && !p.Operator {
-			continue
-		}
-		if slices.ContainsFunc(n.People(), func(q model.Person) bool { return q.ID == person }) {
-			out = append(out, Personal{e, n.TextFor(&p)})
-		}
+		role, inProject := roles[n.ProjectID()]
+		return (inProject || p.Operator) && n.isFor(&p, role)
+	}
+	events := v.LastEvents(math.MaxInt, func(e *model.Event) bool { return e.Time.After(from) && has(*e, owners) && isTold(*e) })
+	reminders := slices.DeleteFunc(Reminders(v, from, to), func(e model.Event) bool { return !isTold(e) })
+	for _, e := range append(events, reminders...) {
+		out = append(out, Personal{e, Of(v, e).TextFor(&p)})
 	}
 	slices.SortStableFunc(out, func(a, b Personal) int { return a.Time.Compare(b.Time) })
 	// The state has one event about a volume for each cluster that subscribes to it.

@@ -18,12 +18,18 @@ func Address(p *model.Person) string {
 	return p.Mail
 }
 
-// Managers returns the managers of a project. The empty name has none.
-func Managers(v *fsm.View, project string) []model.Person {
+// Managers returns the managers of a project, by id. The empty name has none.
+func Managers(v *fsm.View, project string) (managers []model.Person) {
 	if project == "" {
 		return nil
 	}
-	return slices.DeleteFunc(v.AllPeople(), func(p model.Person) bool { return v.RoleIn(project, p.ID) != api.RoleManager })
+	for _, s := range v.Roster(project) {
+		if s.Role == api.RoleManager {
+			managers = append(managers, s.Person)
+		}
+	}
+	slices.SortFunc(managers, func(a, b model.Person) int { return strings.Compare(a.ID, b.ID) })
+	return managers
 }
 
 // Answerable returns the people who are told about what an owner has in a project. That is the owner, or the member who
@@ -57,6 +63,19 @@ func (n *Notice) People() []model.Person {
 func (n *Notice) ForOperators() bool {
 	_, unreachable := n.answerable()
 	return unreachable
+}
+
+// isFor reports whether People has a person, whose role in the notice's project is given.
+func (n *Notice) isFor(p *model.Person, role api.ProjectRole) bool {
+	// Only operators and managers stand in for other people. This check is much cheaper than People.
+	if !p.Operator && role != api.RoleManager {
+		owners, coOwners := n.owners()
+		mayMeanPerson := func(id string) bool { return id == p.ID || caller.Ownership{Owner: id}.OfProject() }
+		if !slices.ContainsFunc(slices.Concat(owners, coOwners, n.Concerns), mayMeanPerson) {
+			return false
+		}
+	}
+	return slices.ContainsFunc(n.People(), func(q model.Person) bool { return q.ID == p.ID })
 }
 
 // answerable returns the people who are answerable for the notice's cluster or volume, with their co-owners, apart from an

@@ -51,7 +51,7 @@ func (pr *Presenter) addPeople(out *api.Reservation, r *model.Reservation) {
 }
 
 // receiverNames returns the names of the people who get mail for an owner. It keeps its answers, because a search for
-// managers reads all people.
+// managers reads all members.
 func (pr *Presenter) receiverNames(of ownerInProject) []string {
 	names, known := pr.receivers[of]
 	if known {

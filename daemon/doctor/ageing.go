@@ -56,10 +56,7 @@ func (e *exam) findUncheckedImages() {
 	}
 	var old []string
 	failure := ""
-	for recipe, checked := range e.lastChecks(counts) {
-		if e.Now.Sub(checked) <= limit {
-			continue
-		}
+	for recipe, checked := range e.uncheckedImages(limit, counts) {
 		img, _ := e.View.Image(recipe)
 		when := "never"
 		if !checked.IsZero() {
@@ -84,25 +81,34 @@ func (e *exam) findUncheckedImages() {
 		WithRemedy("%s", remedy))
 }
 
-// lastChecks returns, for each built image that some reservations name, up to when its updates are known.
-func (e *exam) lastChecks(counts func(*model.Reservation) bool) map[string]time.Time {
-	named := map[string]bool{}
+// uncheckedImages returns, by recipe, up to when the updates of an image are known. It has the built images that were not
+// checked within a limit, and that a reservation which counts names.
+func (e *exam) uncheckedImages(limit time.Duration, counts func(*model.Reservation) bool) map[string]time.Time {
+	unchecked := map[string]time.Time{}
+	for _, img := range e.View.Images() {
+		latest, _ := e.View.Image(e.View.LatestImage(img.Recipe))
+		if latest.State != model.ImageReady || latest.Imported != nil {
+			continue
+		}
+		if checked := e.View.ImageChecked(&latest); e.Now.Sub(checked) > limit {
+			unchecked[img.Recipe] = checked
+		}
+	}
+	if len(unchecked) == 0 {
+		return nil // the usual case needs no look at each reservation
+	}
+	named := map[string]time.Time{}
 	for r := range e.View.EachReservation() {
 		if !counts(r) {
 			continue
 		}
 		for _, recipe := range r.Recipes {
-			named[recipe] = true
+			if checked, ok := unchecked[recipe]; ok {
+				named[recipe] = checked
+			}
 		}
 	}
-	checks := map[string]time.Time{}
-	for recipe := range named {
-		img, _ := e.View.Image(e.View.LatestImage(recipe))
-		if img.State == model.ImageReady && img.Imported == nil {
-			checks[recipe] = e.View.ImageChecked(&img)
-		}
-	}
-	return checks
+	return named
 }
 
 // findUnpatchedNodes finds the running nodes that have lacked a known update for too long. Parked clusters run nothing.
@@ -120,10 +126,7 @@ func (e *exam) findUnpatchedNodes() {
 		return pace.Deadline(known, r.ReadyAt)
 	}
 	var late []string
-	for r := range e.View.EachReservation() {
-		if !r.Running() {
-			continue
-		}
+	for r := range e.View.EachRunning() {
 		var nodes []string
 		oldest := e.Now
 		for i := range r.Nodes {

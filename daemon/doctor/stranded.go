@@ -16,8 +16,8 @@ import (
 //   - "runs without": The host of the frontend was lost, and no other host had free capacity. vcn has stopped the named
 //     workers to start the frontend in their place.
 func (e *exam) stranded() {
-	for r := range e.View.EachReservation() {
-		if !r.Running() || r.Halted() {
+	for r := range e.View.EachRunning() {
+		if r.Halted() {
 			continue
 		}
 		front, cluster := &r.Nodes[0], r.Project+"/"+r.Name

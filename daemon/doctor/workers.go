@@ -17,7 +17,7 @@ import (
 //   - "does not answer, so no job starts there": `slurmctld` does not answer on the frontend. A full disk or a mistake
 //     in `slurm.conf` can keep it from starting.
 func (e *exam) findNodesWithoutJobs() {
-	for r := range e.View.EachReservation() {
+	for r := range e.View.EachRunning() {
 		why := e.View.WhyNoJobs(r, e.Now)
 		if len(why) == 0 {
 			continue

@@ -66,9 +66,10 @@ func (s doctorRoutes) registerDoctor() {
 			"Otherwise hosts remove the disks of nodes that they keep and no reservation names. Data volumes and homes stay. It answers with the findings that it is about.", 202, caller.ManageHosts)), s.fix)
 	add(s, operation("getStatus", http.MethodGet, api.PathStatus, "The cluster of hosts at a glance", "", 200, caller.ReadSite),
 		func(ctx context.Context, in *statusQuery) (*oneOf[api.Status], error) {
-			st := s.status()
+			found := s.checkUp(false)
+			st := s.status(found)
 			if in.Health {
-				st.Healthy = new(s.isHealthy(ctx))
+				st.Healthy = new(s.isHealthy(ctx, found))
 			}
 			st.Recovery = s.recoveryFor(callerOf(ctx))
 			return &oneOf[api.Status]{at(st.Index), st}, nil
@@ -85,17 +86,29 @@ func (s doctorRoutes) fix(ctx context.Context, _ *nothing) (*listOf[api.Finding]
 	return listAt(s.cfg.State.View().Index(), found), nil
 }
 
+// checkup is one examination of the site. The status and the findings both follow from it.
+type checkup struct {
+	v      *fsm.View
+	report doctor.Report
+	plain  api.Status // without the doctor's part
+}
+
+// checkUp examines the present state. stalled says that a trial entry has just failed to commit.
+func (s doctorRoutes) checkUp(stalled bool) checkup {
+	v := s.cfg.State.View()
+	return checkup{v, s.examine(v, stalled), s.plainStatus(v)}
+}
+
 // findings returns all that is wrong. stalled says that a trial entry has just failed to commit.
 func (s doctorRoutes) findings(ctx context.Context, stalled bool) []api.Finding {
-	v := s.cfg.State.View()
-	return withManual(append(s.localFindings(v, stalled), s.remoteFindings(ctx, v)...))
+	c := s.checkUp(stalled)
+	return withManual(append(s.localFindings(c), s.remoteFindings(ctx, c.v)...))
 }
 
 // isHealthy reports whether there is no finding. It asks other machines only if this host knows of none, so the status
 // stays quick while they are down.
-func (s doctorRoutes) isHealthy(ctx context.Context) bool {
-	v := s.cfg.State.View()
-	return len(s.localFindings(v, false)) == 0 && len(s.remoteFindings(ctx, v)) == 0
+func (s doctorRoutes) isHealthy(ctx context.Context, c checkup) bool {
+	return len(s.localFindings(c)) == 0 && len(s.remoteFindings(ctx, c.v)) == 0
 }
 
 // localFindings returns the findings that follow from what this host knows. They do not depend on the caller.
@@ -106,9 +119,9 @@ func (s doctorRoutes) isHealthy(ctx context.Context) bool {
 //
 // Findings of the kind warning:
 //   - Each warning of `vcnctl status` is also a finding.
-func (s doctorRoutes) localFindings(v *fsm.View, stalled bool) []api.Finding {
-	out := s.examine(v, stalled).Findings
-	for _, w := range s.plainStatus(v).AllWarnings() {
+func (s doctorRoutes) localFindings(c checkup) []api.Finding {
+	v, out := c.v, c.report.Findings
+	for _, w := range c.plain.AllWarnings() {
 		out = append(out, api.Finding{Kind: api.FindingWarning, Problem: w.Message, ProblemParts: w.Parts})
 	}
 	if f, found := siteTokenFinding(v, time.Now()); found {
@@ -282,12 +295,11 @@ func (s doctorRoutes) raftPeerNames(v *fsm.View) (names []string) {
 }
 
 // status returns the cluster of hosts at a glance. The doctor's warnings come first.
-func (s doctorRoutes) status() api.Status {
-	v := s.cfg.State.View()
-	out, found := s.plainStatus(v), s.examine(v, false)
+func (s doctorRoutes) status(c checkup) api.Status {
+	out, found := c.plain, c.report
 	found.Warn(out.AllWarnings()...)
 	out.Trouble, out.WarningList = found.Trouble, found.WarningList
-	if f, found := siteTokenFinding(v, time.Now()); found {
+	if f, found := siteTokenFinding(c.v, time.Now()); found {
 		out.Warn(warning.Finding(f))
 	}
 	out.Rotation = s.control.CA().Progress()

@@ -34,7 +34,7 @@ func (s doctorRoutes) registerReport() {
 func (s doctorRoutes) report(ctx context.Context, _ *nothing) (*fileAnswer, error) {
 	v := s.cfg.State.View()
 	show, machines := s.presenter(v), v.Machines()
-	r := bugreport.Report{Made: time.Now(), Status: s.status(), Hosts: show.Hosts(s.cfg.Cluster.Members()), Parts: map[string]bugreport.HostPart{},
+	r := bugreport.Report{Made: time.Now(), Status: s.status(s.checkUp(false)), Hosts: show.Hosts(s.cfg.Cluster.Members()), Parts: map[string]bugreport.HostPart{},
 		Events: show.Events(v.LastEvents(reportEventsMax, func(*model.Event) bool { return true }))}
 	parts := make([]bugreport.HostPart, len(machines))
 	var asks sync.WaitGroup

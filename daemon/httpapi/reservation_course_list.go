@@ -41,10 +41,12 @@ func (s *Server) listCourses(ctx context.Context, in *listCoursesIn) (*listOf[ap
 	in.Search = strings.ToLower(strings.TrimSpace(in.Search))
 	l := courseList{in, v, who, s.presenter(v).For(who)}
 	all := slices.DeleteFunc(l.courses(), func(c *present.CourseRows) bool { return !l.wants(c) })
-	l.sort(all)
+	l.sortByDefault(all)
+	order := listOrder{v: v, who: who, show: l.show, nameOf: (*present.CourseRows).Title, keyOf: (*model.Reservation).Course}
+	order.sort(all, in.Sort)
 	page := all[min(in.Offset, len(all)):]
 	page = page[:min(cmp.Or(in.Limit, len(page)), len(page))]
-	spent := l.order().spendings(page)
+	spent := order.spendings(page)
 	list := listShown(v.Index(), slices.Values(page), func(rows present.CourseRows) api.Course {
 		c, cost := l.show.Course(&rows, who), spent[rows.Current.Course()]
 		c.Dates = slices.DeleteFunc(c.Dates, func(d api.CourseDate) bool { return !d.Left() })
@@ -79,7 +81,7 @@ func (l courseList) courses() (all []*present.CourseRows) {
 // wants reports whether a course passes the filters.
 func (l courseList) wants(c *present.CourseRows) bool {
 	switch {
-	case l.Mine && !isOwn(c.Current, l.who):
+	case l.Mine && !isOwn(l.v, c.Current, l.who):
 		return false
 	case len(l.State) > 0 && !slices.Contains(l.State, string(c.Current.State)):
 		return false
@@ -94,9 +96,9 @@ func (l courseList) isOver(c *present.CourseRows) bool {
 	return !c.Current.Live() && len(l.v.Dates(c.Current.Course())) == 0
 }
 
-// isOwn reports whether the caller has booked a reservation, or has an own account on it.
-func isOwn(r *model.Reservation, who caller.Caller) bool {
-	if r.Owner == who.Owner() {
+// isOwn reports whether the caller has booked a reservation, owns its course, or has an own account on it.
+func isOwn(v *fsm.View, r *model.Reservation, who caller.Caller) bool {
+	if r.Owner == who.Owner() || v.OwnershipOf(r).Owner == who.Owner() {
 		return true
 	}
 	return who.Person != "" && slices.ContainsFunc(r.Spec.Users, func(u api.User) bool { return u.Member == who.Person })
@@ -115,17 +117,11 @@ func (l courseList) finds(c *present.CourseRows) bool {
 	return has(owner.Mail) && l.who.May(caller.ReadPeople, c.Current.Project)
 }
 
-// sort puts courses into the order that is asked for. Those that it finds equal are in the default order.
-func (l courseList) sort(all []*present.CourseRows) {
-	slices.SortStableFunc(all, func(a, b *present.CourseRows) int {
-		if l.Over {
-			return b.Current.Start.Compare(a.Current.Start)
-		}
-		return cmp.Or(cmp.Compare(courseUrgency(a), courseUrgency(b)), a.Current.Start.Compare(b.Current.Start))
-	})
-	l.order().sort(all, l.Sort)
-}
-
-func (l courseList) order() listOrder {
-	return listOrder{v: l.v, who: l.who, show: l.show, nameOf: (*present.CourseRows).Title, keyOf: (*model.Reservation).Course}
+// sortByDefault puts courses into the order that holds without a column, and among those that a column finds equal.
+func (l courseList) sortByDefault(all []*present.CourseRows) {
+	if l.Over {
+		sortByKey(all, true, exactStart)
+	} else {
+		sortByUrgency(all, courseUrgency)
+	}
 }

@@ -38,28 +38,28 @@ func (s *Server) listReservations(ctx context.Context, in *listReservationsIn) (
 	}
 	v := s.cfg.State.View()
 	search := strings.ToLower(strings.TrimSpace(in.Search))
-	var rows []*model.Reservation
+	var rows []*present.CourseRows
 	for r := range ownedReservations.list(v, who, cmp.Or(in.Project, who.Project)) {
 		if (closed || r.Live()) && (in.State == "" || string(r.State) == in.State) &&
 			(search == "" || strings.Contains(r.Name+"\n"+strings.ToLower(r.Project)+"\n"+r.ID, search)) {
-			rows = append(rows, r)
+			row := new(present.CourseRows)
+			row.Add(r)
+			rows = append(rows, row)
 		}
 	}
 	total := len(rows)
 	if in.Limit > 0 {
-		slices.SortStableFunc(rows, func(a, b *model.Reservation) int {
-			return cmp.Or(cmp.Compare(urgency(a), urgency(b)), a.Start.Compare(b.Start))
-		})
+		sortByUrgency(rows, func(row *present.CourseRows) int { return urgency(row.Current) })
 	}
 	show := s.presenter(v).For(who)
 	show.Brief = in.Brief
-	if in.Sort != "" {
-		sortReservations(v, who, show, rows, in.Sort)
-	}
+	order := listOrder{v: v, who: who, show: show, nameOf: func(row *present.CourseRows) string { return row.Current.Name }, keyOf: reservationID}
+	order.sort(rows, in.Sort)
 	rows = rows[:min(cmp.Or(in.Limit, total), total)]
-	spent := v.Spendings(rows, reservationID, present.Now(v))
-	list := listShown(v.Index(), slices.Values(rows), func(r model.Reservation) api.Reservation {
-		shown := show.Reservation(r)
+	spent := order.spendings(rows)
+	list := listShown(v.Index(), slices.Values(rows), func(row present.CourseRows) api.Reservation {
+		r := row.Current
+		shown := show.Reservation(*r)
 		shown.CoreHours, shown.Money = spent[r.ID].CoreHours, spent[r.ID].Bill.Money()
 		return shown
 	})

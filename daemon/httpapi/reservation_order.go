@@ -19,10 +19,12 @@ type listOrder struct {
 	show   *present.Presenter
 	nameOf func(*present.CourseRows) string
 	keyOf  func(*model.Reservation) string // is equal for the reservations of one row
+
+	spent map[string]fsm.Spending // see spendings
 }
 
 // sort sorts stably by a column, descending if a minus precedes its name. An empty name changes nothing.
-func (o listOrder) sort(all []*present.CourseRows, column string) {
+func (o *listOrder) sort(all []*present.CourseRows, column string) {
 	column, descending := strings.CutPrefix(column, "-")
 	switch column {
 	case "name":
@@ -44,18 +46,13 @@ func (o listOrder) sort(all []*present.CourseRows, column string) {
 	}
 }
 
-// sortReservations sorts reservations as rows of their own.
-func sortReservations(v *fsm.View, who caller.Caller, show *present.Presenter, all []*model.Reservation, column string) {
-	rows := make([]*present.CourseRows, len(all))
-	for i, r := range all {
-		rows[i] = new(present.CourseRows)
-		rows[i].Add(r)
-	}
-	listOrder{v, who, show, func(c *present.CourseRows) string { return c.Current.Name }, reservationID}.sort(rows, column)
-	for i, row := range rows {
-		all[i] = row.Current
-	}
+// sortByUrgency sorts stably by urgency, and rows of equal urgency by start.
+func sortByUrgency(all []*present.CourseRows, urgencyOf func(*present.CourseRows) int) {
+	sortByKey(all, false, exactStart)
+	sortByKey(all, false, urgencyOf)
 }
+
+func exactStart(c *present.CourseRows) int64 { return c.Current.Start.UnixMicro() }
 
 func reservationID(r *model.Reservation) string { return r.ID }
 
@@ -68,35 +65,48 @@ func courseUrgency(c *present.CourseRows) int {
 	return stateUrgency(c.Current.State)
 }
 
-// spendings returns the spending of some rows, by their keys.
-func (o listOrder) spendings(rows []*present.CourseRows) map[string]fsm.Spending {
-	var dates []*model.Reservation
-	for _, c := range rows {
-		dates = append(dates, c.Dates...)
+// spendings returns the spending of some rows, by their keys. It keeps its first answer, because a list that is sorted by
+// cost shows the same costs. A later call must therefore not name other rows.
+func (o *listOrder) spendings(rows []*present.CourseRows) map[string]fsm.Spending {
+	if o.spent == nil {
+		var dates []*model.Reservation
+		for _, c := range rows {
+			dates = append(dates, c.Dates...)
+		}
+		o.spent = o.v.Spendings(dates, o.keyOf, present.Now(o.v))
 	}
-	return o.v.Spendings(dates, o.keyOf, present.Now(o.v))
+	return o.spent
 }
 
 // roughTotal adds the amounts of all currencies. That is good enough for an order: only a site that changes its
 // currency has more than one.
 func roughTotal(bill fsm.Bill) (total float64) {
-	for _, amount := range bill {
-		rounded, _ := amount.Float64()
+	for _, parts := range bill {
+		rounded, _ := parts.Float64()
 		total += rounded
 	}
 	return total
 }
 
 // sortByKey sorts stably, and asks for each key once.
-func sortByKey[T comparable, K cmp.Ordered](all []T, descending bool, key func(T) K) {
-	keys := make(map[T]K, len(all))
-	for _, x := range all {
-		keys[x] = key(x)
+func sortByKey[T any, K cmp.Ordered](all []T, descending bool, key func(T) K) {
+	type keyed struct {
+		key   K
+		place int
+		item  T
 	}
-	slices.SortStableFunc(all, func(a, b T) int {
+	sorted := make([]keyed, len(all))
+	for i, item := range all {
+		sorted[i] = keyed{key(item), i, item}
+	}
+	slices.SortFunc(sorted, func(a, b keyed) int {
+		order := cmp.Compare(a.key, b.key)
 		if descending {
-			a, b = b, a
+			order = -order
 		}
-		return cmp.Compare(keys[a], keys[b])
+		return cmp.Or(order, cmp.Compare(a.place, b.place))
 	})
+	for i := range sorted {
+		all[i] = sorted[i].item
+	}
 }

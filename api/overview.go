@@ -27,6 +27,8 @@ type Overview struct {
 	Maintenance []Maintenance `json:"maintenance,omitempty" doc:"when hosts are not to be used, by start"`
 	// SlotsMore are shorter than those listed.
 	SlotsMore int `json:"slotsMore,omitempty" doc:"reservations that are left out: they take less of the time than those listed"`
+
+	Changeable []string `json:"changeable,omitempty" doc:"with changeable=true: the ids of the slots that the asker may change"`
 }
 
 // OverviewRow is what one host, or all usable hosts of a class, have free. A class counts what its
@@ -80,6 +82,7 @@ type OverviewRequest struct {
 	Slots       int       // at most so many reservations; default 200
 	Past        bool      // the rows count what has run, instead of what is booked
 	Load        bool      // the rows also count hosts that take nothing new, and a maintenance uses nothing
+	Changeable  bool      // the answer says which slots the asker may change
 }
 
 // Share returns which part of the row is free in a step, 0 to 1: at least and on average, of the

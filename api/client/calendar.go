@@ -194,13 +194,25 @@ func (c *Client) Calendar(ctx context.Context, from, until time.Time, project st
 	return get[api.Calendar](ctx, c, api.PathCalendar, given(params{"from": instant(from), "until": instant(until), "project": project}))
 }
 
+// CalendarHosts returns what each host has, and whether it takes new nodes. Use Calendar for what is held of the hosts.
+func (c *Client) CalendarHosts(ctx context.Context) ([]api.CalendarHost, error) {
+	calendar, err := briefly(func(brief bool) (api.Calendar, error) {
+		return get[api.Calendar](ctx, c, api.PathCalendar, given(params{"brief": flag(brief)}))
+	})
+	return calendar.Hosts, err
+}
+
 // Overview is the calendar at a glance. What q leaves out has the host's defaults.
 func (c *Client) Overview(ctx context.Context, q api.OverviewRequest) (api.Overview, error) {
 	query := given(params{"from": instant(q.From), "until": instant(q.Until), "project": q.Project, "by": q.By,
-		"steps": number(q.Steps), "skip": number(q.Skip), "slots": number(q.Slots), "past": flag(q.Past), "load": flag(q.Load)})
+		"steps": number(q.Steps), "skip": number(q.Skip), "slots": number(q.Slots), "past": flag(q.Past), "load": flag(q.Load), "changeable": flag(q.Changeable)})
 	o, err := get[api.Overview](ctx, c, api.PathOverview, query)
 	if q.Load && refusesParameter(err, "load") {
 		q.Load = false
+		return c.Overview(ctx, q)
+	}
+	if q.Changeable && refusesParameter(err, "changeable") {
+		q.Changeable = false
 		return c.Overview(ctx, q)
 	}
 	return o, err

@@ -232,7 +232,7 @@ func isMember(me api.Me, project string) bool {
 // belongings returns what the caller loses by leaving a project.
 func belongings(ctx context.Context, a *app.App, me api.Me, project string) (wording.Belongings, error) {
 	return app.Ask(ctx, a, "what you own", func(c *client.Client) (wording.Belongings, error) {
-		courses, _, err := c.ListCourses(ctx, client.CourseQuery{Find: client.Find{Project: project}})
+		courses, _, err := c.ListCourses(ctx, client.CourseQuery{Find: client.Find{Project: project, Mine: true}})
 		if err != nil {
 			return wording.Belongings{}, err
 		}

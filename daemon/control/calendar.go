@@ -15,6 +15,12 @@ func (c *Control) Calendar(who caller.Caller, from, until time.Time, project str
 	return out, problem(err)
 }
 
+// BriefCalendar returns a Calendar that has only the hosts. It is the same for all callers.
+func (c *Control) BriefCalendar(from, until time.Time) (api.Calendar, error) {
+	out, err := c.planner.BriefCalendar(from, until, c.now())
+	return out, problem(err)
+}
+
 // Overview returns a calendar that does not grow with the number of hosts and reservations.
 func (c *Control) Overview(who caller.Caller, q api.OverviewRequest) (api.Overview, error) {
 	out, err := c.planner.Overview(q, who.Sees, c.now())

@@ -11,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/ical"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/internal/caller"
 )
@@ -20,6 +21,7 @@ type calendarRoutes group[calendarControl]
 type calendarControl interface {
 	entryChecker
 	Calendar(who caller.Caller, from, until time.Time, project string) (api.Calendar, error)
+	BriefCalendar(from, until time.Time) (api.Calendar, error)
 	Overview(who caller.Caller, q api.OverviewRequest) (api.Overview, error)
 	CalendarSlots(who caller.Caller, from, until time.Time, project string) []api.CalendarSlot
 	CreateFeed(ctx context.Context, who caller.Caller, req api.FeedRequest) (api.Feed, error)
@@ -74,11 +76,20 @@ func (in *CalendarIn) times(v *fsm.View, who caller.Caller) (from, until time.Ti
 	return from, until, err
 }
 
-func (s calendarRoutes) calendar(ctx context.Context, in *CalendarIn) (*oneOf[api.Calendar], error) {
+type getCalendarIn struct {
+	CalendarIn
+	Brief bool `query:"brief" doc:"only what each host has: leave spans, free and slots empty"`
+}
+
+func (s calendarRoutes) calendar(ctx context.Context, in *getCalendarIn) (*oneOf[api.Calendar], error) {
 	who, index := callerOf(ctx), s.cfg.State.View().Index() // read first: what follows is of this state or a later one
 	from, until, err := in.times(s.cfg.State.View(), who)
 	if err != nil {
 		return nil, err
+	}
+	if in.Brief {
+		c, err := s.control.BriefCalendar(from, until)
+		return &oneOf[api.Calendar]{at(index), c}, err
 	}
 	c, err := s.control.Calendar(who, from, until, in.Project)
 	return &oneOf[api.Calendar]{at(index), c}, err
@@ -97,6 +108,8 @@ type overviewIn struct {
 	Slots int    `query:"slots" minimum:"0" maximum:"1000" default:"200" doc:"at most so many reservations, those that take most of the time"`
 	Past  bool   `query:"past" doc:"the rows count what has run in the last 30 days, instead of what is booked. Nodes count as they were last"`
 	Load  bool   `query:"load" doc:"the rows show the load instead of what can be booked: they also count cordoned and dead hosts, and a maintenance uses nothing"`
+
+	Changeable bool `query:"changeable" doc:"also say which of the slots the caller may change"`
 }
 
 func (s calendarRoutes) overview(ctx context.Context, in *overviewIn) (*oneOf[api.Overview], error) {
@@ -106,7 +119,20 @@ func (s calendarRoutes) overview(ctx context.Context, in *overviewIn) (*oneOf[ap
 		return nil, err
 	}
 	o, err := s.control.Overview(who, api.OverviewRequest{From: from, Until: until, Project: in.Project, By: in.By, Steps: in.Steps, Skip: in.Skip, Slots: in.Slots, Past: in.Past, Load: in.Load})
+	if in.Changeable {
+		o.Changeable = changeableSlots(s.cfg.State.View(), who, o.Slots)
+	}
 	return &oneOf[api.Overview]{at(index), o}, err
+}
+
+// changeableSlots returns the ids of those slots whose reservations a caller may change.
+func changeableSlots(v *fsm.View, who caller.Caller, slots []api.CalendarSlot) (ids []string) {
+	for _, slot := range slots {
+		if r, ok := v.Reservation(slot.ID); ok && rights.OnCluster(v, who, &r).Change {
+			ids = append(ids, r.ID)
+		}
+	}
+	return ids
 }
 
 // calendarYearMax is the last whole year that nanoseconds since 1970 can hold, by

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"net/http"
+	"reflect"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -57,6 +58,19 @@ func TestCalendarTellsOthersOnlyTimesAndAmounts(t *testing.T) {
 	year := "?from=" + time.Now().UTC().Format(time.RFC3339) + "&until=" + time.Now().Add(365*24*time.Hour).UTC().Format(time.RFC3339)
 	if c := decode[api.Calendar](t, w.ask(h, forge, "GET", api.PathCalendar+year, nil), 200); len(c.Slots) != 1 {
 		t.Errorf("of a year, slots are %+v", c.Slots)
+	}
+}
+
+func TestBriefCalendarHasOnlyTheHosts(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	w.reserve(later("lab", "studio", 2, 2*time.Hour, "4h"))
+	want := decode[api.Calendar](t, w.op("GET", api.PathCalendar, nil), 200).Hosts
+	for i := range want {
+		want[i].Spans = []api.CalendarSpan{}
+	}
+	brief := decode[api.Calendar](t, w.op("GET", api.PathCalendar+"?brief=true", nil), 200)
+	if len(want) == 0 || !reflect.DeepEqual(brief.Hosts, want) || len(brief.Slots)+len(brief.Free) > 0 {
+		t.Errorf("the brief calendar is %+v, want only the hosts %+v", brief, want)
 	}
 }
 

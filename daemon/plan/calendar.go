@@ -32,14 +32,9 @@ func (p *Planner) Calendar(from, until time.Time, project string, sees func(stri
 	common := commonNetwork(v)
 	closed := closuresWithin(closures(v), from, until)
 	for _, h := range v.Hosts() {
-		row := api.CalendarHost{Name: h.Name, Classes: h.Classes, Unusable: cmp.Or(unusable(h), oddNetwork(h, common)), Spans: []api.CalendarSpan{}, Devices: h.Pools()}
-		fillHost(&row, h.Offered())
-		for _, d := range h.Devices {
-			if d.Card && !slices.Contains(row.NICPools, d.Pool) {
-				row.NICPools = append(row.NICPools, d.Pool)
-			}
-		}
-		for _, b := range v.BookingsOn(h.ID, from, until) {
+		row, bookings := calendarHost(&h, common), v.BookingsOn(h.ID, from, until)
+		row.Spans = slices.Grow(row.Spans, len(bookings)+len(closed))
+		for _, b := range bookings {
 			s := k.of(b.Owner)
 			if fsm.IsMaintenance(&b) {
 				s = api.CalendarSpan{Kind: "hold", Maintenance: true, Name: maintenanceAt(h, b.From)}
@@ -59,7 +54,7 @@ func (p *Planner) Calendar(from, until time.Time, project string, sees func(stri
 		})
 		out.Hosts = append(out.Hosts, row)
 	}
-	slices.SortFunc(out.Hosts, func(a, b api.CalendarHost) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(out.Hosts, byHostName)
 	for _, f := range inv.FreeOver(from, until) {
 		free := api.CalendarFree{From: f.From.UTC()}
 		fillFree(&free, f.Amounts)
@@ -67,6 +62,36 @@ func (p *Planner) Calendar(from, until time.Time, project string, sees func(stri
 	}
 	return out, nil
 }
+
+// BriefCalendar returns a Calendar that has only the hosts, without what is held of them.
+func (p *Planner) BriefCalendar(from, until, now time.Time) (api.Calendar, error) {
+	from, until, err := calendarTimes(from, until, now)
+	if err != nil {
+		return api.Calendar{}, err
+	}
+	v := p.state.View()
+	out := api.Calendar{From: from.UTC(), Until: until.UTC(), Hosts: []api.CalendarHost{}, Free: []api.CalendarFree{}, Slots: []api.CalendarSlot{}}
+	common := commonNetwork(v)
+	for h := range v.EachHost() {
+		out.Hosts = append(out.Hosts, calendarHost(h, common))
+	}
+	slices.SortFunc(out.Hosts, byHostName)
+	return out, nil
+}
+
+// calendarHost returns a host's row without spans. common is the result of commonNetwork.
+func calendarHost(h *model.Host, common string) api.CalendarHost {
+	row := api.CalendarHost{Name: h.Name, Classes: h.Classes, Unusable: cmp.Or(unusable(*h), oddNetwork(*h, common)), Spans: []api.CalendarSpan{}, Devices: h.Pools()}
+	fillHost(&row, h.Offered())
+	for _, d := range h.Devices {
+		if d.Card && !slices.Contains(row.NICPools, d.Pool) {
+			row.NICPools = append(row.NICPools, d.Pool)
+		}
+	}
+	return row
+}
+
+func byHostName(a, b api.CalendarHost) int { return cmp.Compare(a.Name, b.Name) }
 
 // maintenanceAt returns why a host is under maintenance from a time on.
 func maintenanceAt(h model.Host, from time.Time) string {

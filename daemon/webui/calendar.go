@@ -199,7 +199,6 @@ type calendarData struct {
 	classes, hosts api.Overview // hosts only in the view of each host
 	now            api.Overview
 	offers         []api.Offer
-	changeable     map[string]bool // by the id of a course
 	projects       []api.Project
 	project        api.ProjectDetail // whose quota counts; zero if the view is of all projects
 }
@@ -207,7 +206,8 @@ type calendarData struct {
 func loadCalendar(ctx context.Context, v *visit, c calendarView) (d calendarData, err error) {
 	ask, ctx := errgroup.WithContext(ctx)
 	ask.Go(func() (err error) {
-		d.classes, err = overviewWithPast(ctx, v, api.OverviewRequest{From: c.from, Until: c.until(), Project: c.Project, Steps: c.steps, Slots: calendarSlots})
+		d.classes, err = overviewWithPast(ctx, v, api.OverviewRequest{From: c.from, Until: c.until(), Project: c.Project, Steps: c.steps, Slots: calendarSlots,
+			Changeable: v.Books() && !v.Operator()})
 		return err
 	})
 	if c.By == api.OverviewByHost {
@@ -217,7 +217,6 @@ func loadCalendar(ctx context.Context, v *visit, c calendarView) (d calendarData
 		})
 	}
 	ask.Go(func() (err error) { d.now, err = overviewNow(ctx, v, bookable); return err })
-	ask.Go(func() (err error) { d.changeable, err = changeableCourses(ctx, v, c.Project); return err })
 	ask.Go(func() (err error) { d.projects, err = v.ListProjects(ctx); return err })
 	ask.Go(func() (err error) {
 		d.offers, err = v.HeldOffers(ctx)

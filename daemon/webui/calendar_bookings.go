@@ -2,14 +2,12 @@ package webui
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"net/url"
 	"slices"
 	"time"
 
 	"vcn/api"
-	"vcn/api/client"
 	"vcn/api/wording"
 )
 
@@ -59,7 +57,7 @@ func bookingsOf(d calendarData, s scale, v *visit) []booking {
 		if r.Series != "" {
 			last[r.Series] = len(out)
 		}
-		out = append(out, bookingOf(r, v.Operator() || d.changeable[cmp.Or(r.Series, r.ID)]))
+		out = append(out, bookingOf(r, v.Operator() || slices.Contains(d.classes.Changeable, r.ID)))
 	}
 	for _, o := range d.offers {
 		for _, p := range o.Parts {
@@ -106,20 +104,6 @@ func bookingOf(r api.CalendarSlot, mayChange bool) booking {
 		b.URL, b.Moves, b.Extends = "/calendar/"+url.PathEscape(r.ID), moves(r.State), true
 	}
 	return b
-}
-
-// changeableCourses returns the ids of the courses that a member may change. The slots of a calendar do not say that.
-// It asks nothing for an operator, who may change all of a site's many courses.
-func changeableCourses(ctx context.Context, v *visit, project string) (map[string]bool, error) {
-	if v.Operator() || !v.Books() {
-		return nil, nil
-	}
-	all, _, err := v.ListCourses(ctx, client.CourseQuery{Find: client.Find{Project: project, Limit: calendarSlots}})
-	ids := map[string]bool{}
-	for _, c := range all {
-		ids[c.ID] = c.Current.May.Change
-	}
-	return ids, err
 }
 
 // slotText says from when to when, and names a day only once.

@@ -162,3 +162,24 @@ func TestTheLastManagerIsToldWhyTheyCannotGo(t *testing.T) {
 	}
 	mia.post(members, url.Values{"who": {"ben"}, "role": {"manager"}}).wants(t, ">Remove Dr mia<")
 }
+
+func TestProfileNamesAnOwnSeriesWhoseNextClusterAManagerHasBooked(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	if _, err := s.api.CreateProject(t.Context(), api.ProjectSpec{Name: "studio"}); err != nil {
+		t.Fatal(err)
+	}
+	ana, _ := s.logIn("ana", api.RoleMember)
+	mia, _ := s.logIn("mia", api.RoleManager)
+	book := func(token, student string, daysAhead int) {
+		spec := controltest.Spec("labs", 1)
+		spec.Each = []api.User{{Name: student, Link: true}}
+		spec.Slot = api.Slot{Start: time.Now().AddDate(0, 0, daysAhead).Format("2006-01-02T09:00"), For: "2h", Zone: "UTC"}
+		if _, err := s.as(token).ReserveSeries(t.Context(), spec, false, ""); err != nil {
+			t.Fatal(err)
+		}
+	}
+	book(ana, "zoe", 3)
+	book(mia, "amy", 2)
+	s.visitor(ana).get("/profile").wants(t, "clusters and series: labs.")
+	s.visitor(mia).get("/profile").lacks(t, "clusters and series: labs.")
+}

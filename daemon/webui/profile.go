@@ -58,7 +58,7 @@ func (s *Server) personal(h func(http.ResponseWriter, *http.Request, *visit) err
 func (s *Server) showProfile(w http.ResponseWriter, r *http.Request, v *visit, status int, b profileBody) error {
 	b.Leaving = map[string][]api.Text{}
 	for _, m := range v.Me.Projects {
-		courses, _, err := v.ListCourses(r.Context(), client.CourseQuery{Find: client.Find{Project: m.Project}})
+		courses, _, err := v.ListCourses(r.Context(), client.CourseQuery{Find: client.Find{Project: m.Project, Mine: true}})
 		if err != nil {
 			return err
 		}

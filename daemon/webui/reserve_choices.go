@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -17,8 +16,8 @@ type hardware []api.CalendarHost
 
 // hardwareOf asks the calendar, which every member may read. Without an answer a form still has its own values.
 func hardwareOf(ctx context.Context, v *visit) hardware {
-	c, _ := v.Calendar(ctx, v.Now, v.Now.Add(time.Hour), "")
-	return slices.DeleteFunc(c.Hosts, func(h api.CalendarHost) bool { return h.Unusable != "" })
+	hosts, _ := v.CalendarHosts(ctx)
+	return slices.DeleteFunc(hosts, func(h api.CalendarHost) bool { return h.Unusable != "" })
 }
 
 // Devices returns what one worker can have of each pool. Without NICs, these are the GPUs.

@@ -136,23 +136,12 @@ func (c *Client) ChangeSeries(ctx context.Context, id, from string, ch api.Chang
 
 // ChangeSeriesBriefly is [Client.ChangeSeries] with an answer that leaves out the accounts of each date.
 func (c *Client) ChangeSeriesBriefly(ctx context.Context, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error) {
-	return briefly(func(brief bool) (api.SeriesResult, error) { return c.changeSeries(ctx, id, from, ch, dryRun, brief) })
+	return c.changeSeries(ctx, id, from, ch, dryRun, true)
 }
 
 // BriefSeries is [Client.Series] without the accounts of each date.
 func (c *Client) BriefSeries(ctx context.Context, ref string) (api.Series, error) {
-	return briefly(func(brief bool) (api.Series, error) {
-		return get[api.Series](ctx, c, api.PathSeries+"/"+url.PathEscape(ref), given(params{"brief": flag(brief)}))
-	})
-}
-
-// briefly asks for a brief answer. Hosts of release 0.6 refuse that parameter, and are then asked for the whole one.
-func briefly[T any](request func(brief bool) (T, error)) (T, error) {
-	answer, err := request(true)
-	if refusesParameter(err, "brief") {
-		return request(false)
-	}
-	return answer, err
+	return get[api.Series](ctx, c, api.PathSeries+"/"+url.PathEscape(ref), given(params{"brief": "true"}))
 }
 
 func (c *Client) changeSeries(ctx context.Context, id, from string, ch api.Change, dryRun, brief bool) (api.SeriesResult, error) {
@@ -196,9 +185,7 @@ func (c *Client) Calendar(ctx context.Context, from, until time.Time, project st
 
 // CalendarHosts returns what each host has, and whether it takes new nodes. Use Calendar for what is held of the hosts.
 func (c *Client) CalendarHosts(ctx context.Context) ([]api.CalendarHost, error) {
-	calendar, err := briefly(func(brief bool) (api.Calendar, error) {
-		return get[api.Calendar](ctx, c, api.PathCalendar, given(params{"brief": flag(brief)}))
-	})
+	calendar, err := get[api.Calendar](ctx, c, api.PathCalendar, given(params{"brief": "true"}))
 	return calendar.Hosts, err
 }
 
@@ -206,16 +193,7 @@ func (c *Client) CalendarHosts(ctx context.Context) ([]api.CalendarHost, error) 
 func (c *Client) Overview(ctx context.Context, q api.OverviewRequest) (api.Overview, error) {
 	query := given(params{"from": instant(q.From), "until": instant(q.Until), "project": q.Project, "by": q.By,
 		"steps": number(q.Steps), "skip": number(q.Skip), "slots": number(q.Slots), "past": flag(q.Past), "load": flag(q.Load), "changeable": flag(q.Changeable)})
-	o, err := get[api.Overview](ctx, c, api.PathOverview, query)
-	if q.Load && refusesParameter(err, "load") {
-		q.Load = false
-		return c.Overview(ctx, q)
-	}
-	if q.Changeable && refusesParameter(err, "changeable") {
-		q.Changeable = false
-		return c.Overview(ctx, q)
-	}
-	return o, err
+	return get[api.Overview](ctx, c, api.PathOverview, query)
 }
 
 // ICalendar is a project's feed as text (RFC 5545).

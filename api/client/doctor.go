@@ -2,10 +2,8 @@ package client
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/url"
-	"slices"
 	"time"
 
 	"vcn/api"
@@ -29,17 +27,7 @@ type StatusQuery struct {
 
 // Status returns the cluster of hosts at a glance.
 func (c *Client) Status(ctx context.Context, q StatusQuery) (api.Status, error) {
-	status, err := get[api.Status](ctx, c, api.PathStatus, given(params{"health": flag(q.Health)}))
-	if refusesParameter(err, "health") {
-		return get[api.Status](ctx, c, api.PathStatus, nil)
-	}
-	return status, err
-}
-
-// refusesParameter reports whether a host has refused a query parameter, as an older release does with a new one.
-func refusesParameter(err error, name string) bool {
-	p, refused := errors.AsType[*api.Problem](err)
-	return refused && p.Code == api.CodeInvalid && slices.ContainsFunc(p.Errors, func(e api.FieldError) bool { return e.Field == name })
+	return get[api.Status](ctx, c, api.PathStatus, given(params{"health": flag(q.Health)}))
 }
 
 // Fix has done what can be done about findings, and returns those.

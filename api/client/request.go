@@ -2,8 +2,11 @@ package client
 
 import (
 	"context"
+	"errors"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -15,7 +18,30 @@ func ask[T any](ctx context.Context, c *Client, k call) (T, error) {
 	var out T
 	k.out = &out
 	_, err := c.do(ctx, k)
+	if name := refusedOptional(err); k.query.Has(name) {
+		k.query = maps.Clone(k.query)
+		k.query.Del(name)
+		return ask[T](ctx, c, k)
+	}
 	return out, err
+}
+
+// optionalParameters are the query parameters without which an answer is still usable. The previous release refuses
+// them, and may lead a site during an upgrade, so ask then repeats the call without them.
+var optionalParameters = []string{"brief", "changeable", "health", "load"}
+
+// refusedOptional returns the name of an optional parameter that a host has refused, or "".
+func refusedOptional(err error) string {
+	p, refused := errors.AsType[*api.Problem](err)
+	if !refused || p.Code != api.CodeInvalid {
+		return ""
+	}
+	for _, e := range p.Errors {
+		if slices.Contains(optionalParameters, e.Field) {
+			return e.Field
+		}
+	}
+	return ""
 }
 
 // askList makes a call that answers a list of T.

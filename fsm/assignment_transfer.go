@@ -14,7 +14,7 @@ func (w *work) transfers() {
 		out := model.TransferWork{Kind: x.Kind, Way: x.Try.Way, Stage: x.Stage, Try: x.Try.Index, From: x.From, To: x.To, Rate: x.Rate,
 			User: x.Try.User, Backup: x.Backup, Save: x.Try.Save, Freeze: x.Try.Freeze, Copied: x.Copied}
 		if x.Stage == model.StageSaving {
-			out.DamagedPacks, out.Sparse = w.RepositoryCheck().Damage.DamagedPacks(), true
+			out.DamagedPacks = w.RepositoryCheck().Damage.DamagedPacks()
 		}
 		for _, d := range x.Try.AllDisks() {
 			out.Copies = append(out.Copies, w.copyWork(x, d))

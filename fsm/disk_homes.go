@@ -50,13 +50,13 @@ const homeDiskPrefix = "h-"
 // hasHomeDiskID reports whether a volume has or had the id of a reservation's home disk. It computes that id, which is a
 // hash, only for volumes that could have it.
 func hasHomeDiskID(d *model.DataVolume, reservation string) bool {
-	if !strings.HasPrefix(d.ID, homeDiskPrefix) && len(d.Former) == 0 {
+	if !isHomeDiskID(d.ID) && len(d.Former) == 0 {
 		return false
 	}
 	return d.HasID(homeDiskID(reservation))
 }
 
-func isHomeDiskID(id string) bool { return strings.HasPrefix(id, "h-") }
+func isHomeDiskID(id string) bool { return strings.HasPrefix(id, homeDiskPrefix) }
 
 // HomeDisk returns the disk of a reservation's homes in either form, once it has a record.
 func (v *View) HomeDisk(r *model.Reservation) (model.DataVolume, bool) {

@@ -134,8 +134,6 @@ type TransferWork struct {
 	Backup string    `json:",omitempty"`
 	Save   SaveWork  `json:",omitzero"`
 	Copied time.Time `json:",omitzero"`
-	// Sparse says that the new backup may leave out holes, because all hosts can restore such a one.
-	Sparse bool `json:",omitzero"`
 	// DamagedPacks are files of the repository that the new backup must not need.
 	DamagedPacks []string `json:",omitempty"`
 }

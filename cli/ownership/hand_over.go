@@ -11,10 +11,10 @@ import (
 	"vcn/cli/app"
 )
 
-const handOverHelp = `The new owner pays from then on, and the co-owners are cleared. With --to-project it belongs
-to the project's tokens and managers. If the giver or the receiver has a personal budget,
-only a manager can hand it over, or the receiver as a co-owner. At a terminal the command
-asks first.`
+const handOverHelp = `The remaining hours count for the new owner, and the co-owners are cleared. With --to-project
+it belongs to the project's tokens and managers. If the giver or the receiver has a personal
+budget, only a manager can hand it over, or the receiver as a co-owner. At a terminal the
+command asks first.`
 
 // HandOverCommand returns the command that gives an object to another member or to its project.
 func (k Kind[T]) HandOverCommand(a *app.App) *cobra.Command {

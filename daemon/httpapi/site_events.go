@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -96,6 +97,8 @@ func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string
 		return nil, oneWrong("kind", in.Kind, "to be used with last")
 	case in.After != 0:
 		return nil, oneWrong("after", strconv.FormatUint(in.After, 10), "nothing with last")
+	case in.Address != "" && !isIPv4(in.Address):
+		return nil, oneWrong("address", in.Address, "an IPv4 address, such as 192.0.2.17")
 	}
 	v := s.cfg.State.View()
 	sees := eventsSeenBy(v, callerOf(ctx))
@@ -118,6 +121,11 @@ func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string
 		items = show.Events(v.LastEvents(in.Last, matches))
 	}
 	return &oneOf[api.EventList]{at(v.Index()), api.EventList{Items: items, Index: v.Index()}}, nil
+}
+
+func isIPv4(text string) bool {
+	address, err := netip.ParseAddr(text)
+	return err == nil && address.Is4()
 }
 
 // givesAddress reports whether an event says that a frontend gets an address.

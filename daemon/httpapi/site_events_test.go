@@ -59,3 +59,13 @@ func TestEventsTellWhichClusterHadAnAddress(t *testing.T) {
 		t.Errorf("another project finds %+v", got)
 	}
 }
+
+func TestEventsRefuseAnAddressThatIsNotIPv4(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	for _, text := range []string{"frontend", "192.0.2", "192.0.2.0/24", "192.0.2.017", "2001:db8::1", "::ffff:192.0.2.17"} {
+		p := decode[api.Problem](t, w.op("GET", api.PathEvents+"?last=10&address="+text, nil), 422)
+		if len(p.Errors) != 1 || p.Errors[0].Field != "address" || p.Errors[0].Value != text || !strings.Contains(p.Errors[0].Want, "IPv4") {
+			t.Errorf("%s is refused with %+v", text, p)
+		}
+	}
+}

@@ -166,13 +166,13 @@ func reserveNow(ctx context.Context, a *app.App, f reserveFlags, spec api.Spec) 
 			return plan, howToChange(ctx, a, c, spec, err)
 		}, func(plan api.Plan) { showPlan(a, spec.Name, plan) })
 	}
-	return book(ctx, a, f, spec.Name, func(ctx context.Context, c *client.Client, key string) (api.Reservation, error) {
+	return book(ctx, a, f, spec.Name, func(ctx context.Context, c *client.Client, key string) (r api.Reservation, err error) {
 		if f.waitFor != "" {
-			r, err := c.ReserveWaiting(ctx, spec, f.waitFor, key)
-			return r, howToChange(ctx, a, c, spec, err)
+			r, err = c.ReserveWaiting(ctx, spec, f.waitFor, key)
+		} else {
+			r, err = c.Reserve(ctx, spec, key)
 		}
-		r, err := c.Reserve(ctx, spec, key)
-		if err == nil {
+		if err == nil && r.State != api.StateWaitlisted { // the sizes are chosen with the slot
 			sayGrownSizes(a, spec.Defaults(), r.Spec)
 		}
 		return r, howToChange(ctx, a, c, spec, err)
@@ -331,6 +331,9 @@ func reserveSeries(ctx context.Context, a *app.App, f reserveFlags, spec api.Spe
 	}
 	if result.Unchecked != "" {
 		a.Note("%s", result.Unchecked)
+	}
+	if made := people.Made(result); len(made) > 0 { // all of them have the same sizes
+		sayGrownSizes(a, spec.Defaults(), made[0].Spec)
 	}
 	did := "Booked"
 	if f.dryRun {

@@ -91,7 +91,13 @@ type ReinstallRequest struct {
 	Nodes         []string `json:"nodes" doc:"names of nodes, each once, such as compute-1 or frontend"`
 	Deadline      string   `json:"deadline,omitempty" doc:"a worker gets its disk after this long even if jobs run on it; never if that is unknown; default: wait for ever"`
 	AtOnce        int      `json:"atOnce,omitempty" minimum:"0" doc:"how many of the cluster's workers may be away at the same time; the others wait for their turn, and the deadline counts from there; default: all"`
-	AllowDataLoss string   `json:"allowDataLoss,omitempty" doc:"the reservation's name: go on even if files of /scratch are lost, or if an old disk cannot be kept"`
+	AllowDataLoss string   `json:"allowDataLoss,omitempty" doc:"the reservation's name: go on even if files of /scratch are lost, if an old disk cannot be kept, or if the frontend is not ready and so loses its queue, accounting and keepPaths"`
+}
+
+// MissesHandover reports whether the node is a frontend that would lose the state of its services if it were
+// reinstalled now. Such a reinstall needs [ReinstallRequest.AllowDataLoss].
+func (n Node) MissesHandover() bool {
+	return n.Role == RoleFrontend && n.State != "ready" && !n.Renewing
 }
 
 // Validate checks the request. It cannot know whether the nodes exist.

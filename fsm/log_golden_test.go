@@ -159,7 +159,7 @@ func samples() []Command {
 		PolicySet{Policy: Policy{Snapshots: schedule, Backups: schedule, ScheduleAfter: time.Hour, ExtraFor: time.Hour, KeepFree: 1, PatchWithin: time.Hour, RecordsMax: 1, LapseAfter: time.Hour, LapseOfInvited: true, BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}, By: "op"},
 		NotifyDone{Index: 7, Reminded: at},
 		NodePower{ID: "r", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Nodes: []string{"frontend"}, Action: api.PowerRestart, Now: true, By: "op"},
-		NodeReinstall{ID: "r", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Volumes: binding.Volumes, Deadline: at, AtOnce: 1, Patience: time.Hour, Storage: "a", Discard: []string{"n"}, By: "op"},
+		NodeReinstall{ID: "r", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Volumes: binding.Volumes, Deadline: at, AtOnce: 1, Patience: time.Hour, Storage: "a", SkipHandover: true, Discard: []string{"n"}, By: "op"},
 		VolumeCreate{Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, ID: "d", Name: "course", Project: "studio", Owner: "op", Host: "a", SizeBytes: gib, Expires: at, From: "c", Backup: "4f2a91c7", Replaces: "e", Person: "p", BackupOf: "f", Scheduled: true, By: "op"},
 		DiskMove{ID: "x", Volume: "d", Reservation: "r", Node: "n", To: "b", Rate: 1, Drain: true, By: "op", GiveWay: []Move{{"q", 9, seats}}},
 		TransferCancel{ID: "x", By: "op"},

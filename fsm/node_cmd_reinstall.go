@@ -26,6 +26,8 @@ type NodeReinstall struct {
 	Patience time.Duration `json:",omitempty"`
 	// Storage is for a frontend whose store is silent, and which is named alone; see FrontendAbandonRefused.
 	Storage string `json:",omitempty"`
+	// SkipHandover is for a frontend that is named alone and is not ready; see MaySkipHandover.
+	SkipHandover bool `json:",omitzero"`
 	// Discard names the nodes whose files the owner consents to lose; see Node.DiscardsDisk.
 	Discard []string `json:",omitempty"`
 	By      string
@@ -50,8 +52,11 @@ func (c NodeReinstall) apply(t *tx) error {
 		return invalid("deadline %s: want at most %s from now", c.Deadline, model.HorizonMax)
 	}
 	r, begin := clone(old), c.beginRenewals
-	if c.Storage != "" {
+	switch {
+	case c.Storage != "":
 		begin = c.abandonFrontendDisk
+	case c.SkipHandover:
+		begin = c.skipHandover
 	}
 	if err := begin(t, r); err != nil {
 		return err

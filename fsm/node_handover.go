@@ -1,7 +1,9 @@
 package fsm
 
 import (
+	"fmt"
 	"maps"
+	"slices"
 
 	"vcn/api"
 	"vcn/api/event"
@@ -16,6 +18,7 @@ import (
 //	Renewed   it starts from its new disk, and unpacks
 //
 // The archive stays until a frontend is ready and not drained. So one that is Renewed can be renewed again.
+// A frontend that is not ready cannot pack. If its owner confirms the loss, it shuts down without an archive.
 
 // frontendRefused says why the frontend of a cluster that runs cannot get a new disk now, or is empty.
 func frontendRefused(r *model.Reservation, n *model.Node) string {
@@ -28,6 +31,53 @@ func frontendRefused(r *model.Reservation, n *model.Node) string {
 		return n.Name + " is " + n.State + ": it must be ready to hand over the state of its services"
 	}
 	return ""
+}
+
+// MaySkipHandover reports whether the frontend can get a new disk only by giving up the state of its services, because
+// it has been ready but is not now. It is false while a lost host or store explains that: a new disk would not help.
+func (r reader) MaySkipHandover(res *model.Reservation) bool {
+	if !res.Running() || res.Halted() || res.Rebuilding {
+		return false
+	}
+	n := &res.Nodes[0]
+	if n.State == model.NodeReady || n.Renews() || !res.HasRunOnDisk(n) {
+		return false
+	}
+	if _, silent := r.Outage(n.Location()); silent {
+		return false
+	}
+	if h, err := r.host(n.Host); err != nil || h.Status != model.HostAlive {
+		return false
+	}
+	return res.HomesApart() && n.Admits(model.OpHandover)
+}
+
+// skipHandover begins the renewal of a frontend at the stage that follows the packing. A frontend that runs is still
+// shut down first, because it may be serving the homes.
+func (c NodeReinstall) skipHandover(t *tx, r *model.Reservation) error {
+	n, disk := &r.Nodes[0], c.Volumes[0]
+	if len(c.Volumes) != 1 || disk.Node != n.Name {
+		return invalid("no handover for %d nodes: want the frontend alone", len(c.Volumes))
+	}
+	if !t.MaySkipHandover(r) {
+		return fmt.Errorf("%s is %s: it cannot skip the handover now: %w", n.Name, n.State, ErrState)
+	}
+	if err := t.checkNewVolume(&disk, map[string]bool{}); err != nil {
+		return err
+	}
+	t.emit(r.ID, "", event.ReinstallRequested{Cluster: r.Name, Nodes: nodeSet([]string{n.Name}), By: actorOf(c.By)})
+	n.CancelMoves()
+	n.BeginRenewal(&model.Volume{Disk: model.Disk{ID: disk.ID, User: disk.User, Secret: disk.Secret}}, t.index)
+	n.SetDiscardsDisk(slices.Contains(c.Discard, n.Name))
+
+	e, why := &edit{t: t, r: r}, event.StopReason{Cause: event.StopNoHandover}
+	switch {
+	case n.Power.Off && n.State != model.NodeStopped: // the renewal takes over the owner's stop, which would cancel it
+		e.shutDown(0, model.OffDrained, event.NodeShutsDown{Cluster: r.Name, Node: n.Name, Reason: why})
+	case e.retire(0, why):
+		e.succeed(why)
+	}
+	return nil
 }
 
 // handingOver takes the frontend one step further to its new disk.

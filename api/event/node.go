@@ -159,6 +159,7 @@ const (
 	StopDiskFailed     StopCause = "disk_failed"
 	StopDiskLost       StopCause = "disk_lost"
 	StopStoreSilent    StopCause = "store_silent"
+	StopNoHandover     StopCause = "no_handover"
 )
 
 var stopClauses = map[StopCause]string{
@@ -173,6 +174,7 @@ var stopClauses = map[StopCause]string{
 	StopStateSaved:     "it has saved the state of its services",
 	StopDiskFailed:     "it has not become ready with its last disk",
 	StopDiskLost:       "its last disk is lost",
+	StopNoHandover:     "it is not ready, and the loss of the state of its services was confirmed",
 }
 
 // StopReason says why a node may be shut down, or lose its disk, now. The zero value means that it may not.

@@ -33,7 +33,8 @@ command needs --allow-data-loss and the cluster's name.
 
 The frontend takes along what its rolls keep, such as the queue and the accounting. The
 homes stay. Logins end, and jobs on workers wait for their files until it is back. A
-frontend that has the homes on its own disk is refused.
+frontend that has the homes on its own disk is refused. One that is not ready cannot take
+anything along: with --allow-data-loss it starts without queue, accounting and kept paths.
 
 A worker is drained in the scheduler first. One that still runs jobs is waited for, for
 ever or until --deadline; one whose jobs are not known is never stopped. One that was
@@ -55,7 +56,7 @@ The only data node of /scratch is skipped, unless --allow-data-loss is given.`,
 	fl.BoolVar(&all, "all", false, "all workers")
 	fl.IntVar(&req.AtOnce, "at-once", 0, "how many workers may be away at the same time (default: 1 with --all, else all that are named)")
 	app.LengthVar(fl, &req.Deadline, "deadline", "", "go on after this long even if jobs run; never if that is not known (default: wait for ever)")
-	fl.StringVar(&req.AllowDataLoss, "allow-data-loss", "", "the cluster's name: do it even if files of /scratch are lost, or an old disk cannot be kept")
+	fl.StringVar(&req.AllowDataLoss, "allow-data-loss", "", "the cluster's name: do it even if files of /scratch or the frontend's queue are lost, or an old disk cannot be kept")
 	consent.Register(fl)
 	fl.BoolVar(&f.wait, "wait", false, "wait until the nodes are ready again, with progress")
 	fl.Var(&f.waitMax, "wait-timeout", "stop waiting after this long, such as 30m (default: wait as long as it takes)")
@@ -134,13 +135,17 @@ func confirmReinstall(ctx context.Context, a *app.App, consent app.Consent, ref 
 	if !asks && !consent.DryRun {
 		return nil
 	}
-	var lines []string
-	if slices.Contains(nodes, api.FrontendName) {
-		lines = append(lines, "The frontend keeps the state of its rolls, such as the queue. Whoever is logged in is cut off.")
-	}
 	r, err := askCluster(ctx, a, ref)
 	if err != nil {
 		return err
+	}
+	var lines []string
+	switch {
+	case !slices.Contains(nodes, api.FrontendName):
+	case slices.ContainsFunc(r.Nodes, api.Node.MissesHandover):
+		lines = append(lines, "The frontend is not ready, so it loses the queue, the accounting and the kept paths. The homes stay.")
+	default:
+		lines = append(lines, "The frontend keeps the state of its rolls, such as the queue. Whoever is logged in is cut off.")
 	}
 	lines = append(lines, fateOfDisks(r, nodes)...)
 	if req.AllowDataLoss != "" {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"vcn/api"
@@ -139,6 +140,68 @@ func TestRenewalOnAFullStoreNeedsConsent(t *testing.T) {
 		}
 		s.wantDeleted()
 	})
+}
+
+// breakFrontend lets time pass in which the frontend never gets beyond booting.
+func (s diskSite) breakFrontend() {
+	for range 8 {
+		time.Sleep(10 * time.Second)
+		synctest.Wait()
+		s.ReportNodes(func(o *model.Object) {
+			if strings.HasSuffix(o.ID, api.FrontendName) && o.State == model.ObjReady {
+				o.State = model.ObjBooting
+			}
+		})
+	}
+}
+
+func TestFrontendThatIsNotReadyGetsANewDiskOnlyWithConsent(t *testing.T) {
+	stop := func(s diskSite) {
+		s.breakFrontend()
+		granted(s.Control.Power(s.t.Context(), s.ana, s.id, api.PowerRequest{Action: api.PowerStop, Nodes: []string{api.FrontendName}}))(s.t)
+	}
+	for name, breakIt := range map[string]func(diskSite){
+		"booting":  diskSite.breakFrontend,
+		"stopping": stop,
+		"stopped":  func(s diskSite) { stop(s); s.pass(time.Minute) },
+		"resumed": func(s diskSite) {
+			granted(s.Control.Park(s.t.Context(), s.ana, s.id, api.ParkRequest{For: "1d"}))(s.t)
+			s.pass(5 * time.Minute)
+			granted(s.Control.Resume(s.t.Context(), s.ana, s.id, api.Slot{Start: "asap", For: "8h"}))(s.t)
+			s.breakFrontend()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withLab(t, func(*attic, *api.Spec) {}, func(t *testing.T, s diskSite) {
+				homes := func() string {
+					d, _ := s.FSM.View().HomeDisk(new(get(t, s.Rig, s.id)))
+					return d.ID
+				}
+				ask := func(req api.ReinstallRequest) error {
+					_, err := s.Control.Reinstall(t.Context(), s.ana, s.id, req)
+					return err
+				}
+				breakIt(s)
+				oldDisk, oldHomes, worker := s.node(api.FrontendName).Volume, homes(), s.node("compute-0").Volume
+				wantProblem(t, ask(nodes(api.FrontendName)), api.CodeDataLoss, "queue", "accounting", "kept paths", "--allow-data-loss lab")
+				wantProblem(t, ask(api.ReinstallRequest{Nodes: []string{api.FrontendName}, AllowDataLoss: "other"}), api.CodeInvalid)
+				wantProblem(t, ask(consented(nodes(api.FrontendName, "compute-0"))), api.CodeConflict, "alone")
+
+				s.must(ask(consented(nodes(api.FrontendName))))
+				if n := s.node(api.FrontendName); n.Volume != oldDisk && name != "stopped" {
+					t.Errorf("the frontend has lost its disk before it was off: %+v", n)
+				}
+				s.pass(2 * time.Minute)
+				if n := s.node(api.FrontendName); n.Volume == oldDisk || n.State != model.NodeReady || n.Renews() {
+					t.Errorf("the frontend is %+v", n)
+				}
+				if oldHomes == "" || homes() != oldHomes || s.node("compute-0").Volume != worker {
+					t.Errorf("the homes were %q and are %q, and the worker is %+v", oldHomes, homes(), s.node("compute-0"))
+				}
+				s.wantDeleted("lab.frontend")
+			})
+		})
+	}
 }
 
 func TestPatchingWaitsUntilTheOldDiskCanBeKept_Slow(t *testing.T) {

@@ -51,10 +51,15 @@ func (c *Control) Reinstall(ctx context.Context, who caller.Caller, id string, r
 				return cmd, err
 			}
 		}
-		if err := nodesProblem(r, req.Nodes, func(n *model.Node) string { return c.reinstallRefused(r, n) }); err != nil {
+		cmd := fsm.NodeReinstall{ID: id, Requested: q, AtOnce: req.AtOnce, By: who.Name}
+		if cmd.SkipHandover, err = c.planner.SkipsHandover(r, req, c.now()); err != nil {
 			return nil, err
 		}
-		cmd := fsm.NodeReinstall{ID: id, Requested: q, AtOnce: req.AtOnce, By: who.Name}
+		if !cmd.SkipHandover {
+			if err := nodesProblem(r, req.Nodes, func(n *model.Node) string { return c.reinstallRefused(r, n) }); err != nil {
+				return nil, err
+			}
+		}
 		if cmd.Discard, err = c.planner.ReinstallLosses(r, req, c.now()); err != nil {
 			return nil, err
 		}

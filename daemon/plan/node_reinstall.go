@@ -35,6 +35,39 @@ func (p *Planner) ReinstallLosses(r *model.Reservation, req api.ReinstallRequest
 	return discard, nil
 }
 
+// SkipsHandover reports whether a request gives a frontend that is not ready a new disk without the state of its
+// services. It refuses such a request unless it names the frontend alone and confirms the loss.
+func (p *Planner) SkipsHandover(r *model.Reservation, req api.ReinstallRequest, now time.Time) (bool, error) {
+	v := p.state.View()
+	if !slices.Contains(req.Nodes, api.FrontendName) || !v.MaySkipHandover(r) {
+		return false, nil
+	}
+	if why := p.FrontendStays(v, r); why != "" {
+		return false, &Refusal{Code: api.CodeConflict, Detail: api.FrontendName + " cannot get a new disk: " + why}
+	}
+	front := &r.Nodes[0]
+	detail := fmt.Sprintf("the frontend of %s is %s, so it cannot hand over the state of its services", r.Name, front.State)
+	if len(req.Nodes) > 1 {
+		return false, &Refusal{Code: api.CodeConflict, Detail: detail,
+			Remedies: advice{wording.Run("reinstall it alone", "node reinstall "+r.Name+" "+front.Name)}}
+	}
+	if req.AllowDataLoss != "" {
+		return true, nil
+	}
+	losses := []string{"a new disk would lose the job queue, the accounting records and the kept paths; the homes and data volumes stay"}
+	losses = append(losses, lossTexts(p.UnkeptDisks(r, []*model.Node{front}, now))...)
+	if v.OldDisk(r, front) == fsm.OldDiskDropped {
+		losses = append(losses, "the old disk would not be kept as a deleted volume")
+	}
+	return false, &Refusal{Code: api.CodeDataLoss, Name: r.Name, Detail: detail, Causes: wording.Plain(losses...),
+		Remedies: advice{wording.Do("if it can still become ready, ask again when it is"), confirmLoss(r)}}
+}
+
+// confirmLoss is the advice for a reinstall that needs the caller's consent.
+func confirmLoss(r *model.Reservation) api.Remedy {
+	return wording.Flag(api.RemedyConfirm, "if the files may be lost, confirm it", fmt.Sprintf("with --allow-data-loss %s (or allowDataLoss)", r.Name))
+}
+
 // scratchTaker reports whether some node can take the files of /scratch at all times during a reinstall, and whether
 // that would be so if the nodes took turns.
 func scratchTaker(r *model.Reservation, req api.ReinstallRequest) (exists, inTurns bool) {
@@ -62,7 +95,7 @@ func refuseLosses(r *model.Reservation, scratch, unkept []NodeLoss, turnsHelp bo
 	if len(unkept) > 0 {
 		next = append(next, freeCapacity)
 	}
-	next = append(next, wording.Flag(api.RemedyConfirm, "if the files may be lost, confirm it", fmt.Sprintf("with --allow-data-loss %s (or allowDataLoss)", r.Name)))
+	next = append(next, confirmLoss(r))
 	return &Refusal{Code: api.CodeDataLoss, Name: r.Name, Detail: "new disks would destroy the only copy of files in " + r.Name,
 		Causes: wording.Plain(lossTexts(slices.Concat(scratch, unkept))...), Remedies: next}
 }

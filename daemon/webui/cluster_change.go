@@ -281,9 +281,14 @@ func sureOf(ctx context.Context, c api.Reservation, v *visit, do, of string) (su
 		b.Title, b.Button = "Renew the frontend of "+c.Name+"?", "Renew frontend"
 		b.Lost = []string{"Whoever is logged in is cut off. Jobs on workers go on, and wait for their files until the frontend is back.",
 			"It starts with a new disk of the latest image. What people installed or changed on the old one is not on it.",
-			"If the site keeps deleted volumes, the old disk is listed among them as " + c.Name + "." + of + ", and can be taken back.",
-			"The homes, the queue, the accounting and the host key stay."}
-		b.Command = command("vcnctl", "node", do, c.Name, of)
+			"If the site keeps deleted volumes, the old disk is listed among them as " + c.Name + "." + of + ", and can be taken back."}
+		if slices.ContainsFunc(c.Nodes, api.Node.MissesHandover) {
+			b.Lost = append(b.Lost, "It is not ready, so it loses the queue, the accounting and the kept paths. The homes and the host key stay.")
+			b.Command = command("vcnctl", "node", do, c.Name, of, "--allow-data-loss", c.Name)
+		} else {
+			b.Lost = append(b.Lost, "The homes, the queue, the accounting and the host key stay.")
+			b.Command = command("vcnctl", "node", do, c.Name, of)
+		}
 	case do == "reinstall" && isNode:
 		b.Title, b.Button = "Reinstall "+of+" of "+c.Name+"?", "Reinstall "+of
 		b.Lost = []string{"It gets no new jobs. When those that run there are done, its disk is deleted, and it starts with a new one.", "The homes stay.",

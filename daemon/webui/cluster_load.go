@@ -57,7 +57,9 @@ func (b clusterBody) NodeActions(n nodeLoad) []nodeAction {
 	add(up, "Restart", api.PowerRestart)
 	add(up && runs, "Stop", api.PowerStop)
 	add(worker, "Reinstall", "reinstall")
-	add(runs && n.Role == api.RoleFrontend && (n.State == "ready") != n.Renewing, "Renew", "reinstall") // also one that does not come back
+	renewable := runs && n.Role == api.RoleFrontend && (n.State == "ready") != n.Renewing // also one that does not come back
+	hasBeenReady := runs || len(b.Periods) > 0
+	add(renewable || hasBeenReady && n.MissesHandover(), "Renew", "reinstall")
 	add(worker, "Remove", "leave")
 	return out
 }

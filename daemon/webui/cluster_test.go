@@ -169,6 +169,19 @@ func TestOnlyNodeOfScratchIsReinstalledAfterTheNameIsTyped(t *testing.T) {
 	v.post(page(c)+"/sure", form).wants(t, "The worker gets a new disk")
 }
 
+func TestFrontendThatIsNotReadyIsRenewedAfterTheNameIsTyped(t *testing.T) {
+	s := newStage(t, controltest.Options{Hosts: 1})
+	c := s.reserve(controltest.Spec("render", 1))
+	s.Settle()
+	v := s.visitor(s.Operator)
+	v.post(page(c)+"/sure", url.Values{"do": {"stop"}, "of": {"frontend"}})
+	s.Settle()
+	v.get(page(c)).wants(t, "do=reinstall&amp;of=frontend")
+	v.get(page(c)+"/sure?do=reinstall&of=frontend").wants(t, "loses the queue", "type the name render", "--allow-data-loss render")
+	form := url.Values{"do": {"reinstall"}, "of": {"frontend"}, "allowDataLoss": {"render"}}
+	v.post(page(c)+"/sure", form).wants(t, "The frontend gets a new disk.", ", gets a new disk")
+}
+
 func TestOutdatedFrontendIsRenewedFromThePage(t *testing.T) {
 	s := newStage(t, controltest.Options{Hosts: 1})
 	c := s.reserve(controltest.Spec("render", 1))

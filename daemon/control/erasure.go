@@ -265,8 +265,8 @@ func (e *eraser) forgetBackups(ctx context.Context) {
 	e.backups = nil
 }
 
-// needsPrune reports whether the repository may have data of the volume that no backup names. As after a schedule's
-// forget, it is not pruned with a key that may not delete.
+// needsPrune reports whether the repository may have data of the volume that no backup names. That is possible even if
+// the volume has never had a backup: a failed or cancelled one leaves data, and the state keeps no lasting record of it.
 func (e *eraser) needsPrune() bool {
 	if len(e.stopped) > 0 {
 		return true // no list shows what it has sent
@@ -274,5 +274,5 @@ func (e *eraser) needsPrune() bool {
 	if e.unlisted || len(e.backups) > 0 || !e.c.HasRepository() {
 		return false
 	}
-	return len(e.seen) > 0 || e.wasBackedUp()
+	return len(e.seen) > 0 || len(e.Records) > 0
 }

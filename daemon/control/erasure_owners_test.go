@@ -45,7 +45,8 @@ func TestAnOwnerErasesTheSnapshotsOfAVolumeThatIsGone(t *testing.T) {
 			t.Fatal("the volume is not gone")
 		}
 		s.wantRefusal("erase her snapshots", errOf(c.PlanErasure(ctx, s.ben, "thesis", "studio")))
-		if e, err := c.PlanErasure(ctx, s.anna, "thesis", "studio"); err != nil || len(e.Parts) != 1 {
+		e, err := c.PlanErasure(ctx, s.anna, "thesis", "studio")
+		if err != nil || len(e.Parts) != 2 || e.Parts[0].Name != "draft" || e.Parts[1].Kind != api.PartPrune {
 			t.Errorf("her erasure would take %+v: %v", e.Parts, err)
 		}
 	})

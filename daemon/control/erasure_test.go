@@ -274,6 +274,18 @@ func TestABackupThatIsUnderWayDoesNotOutliveAnErasure(t *testing.T) {
 	}
 }
 
+func TestAnErasurePrunesWhatACancelledBackupHasSent(t *testing.T) {
+	withErasure(t, func(t *testing.T, s *erasureSite) {
+		s.must(s.Control.BackUpVolume(t.Context(), op, s.course))
+		s.must(s.Control.CancelTransfer(t.Context(), op, s.course))
+		s.pass(10)
+		s.erase(s.course)
+		if s.prunes != 1 {
+			t.Errorf("there were %d prunes, want 1", s.prunes)
+		}
+	})
+}
+
 func TestASnapshotThatBecomesAVolumeOfItsOwnLeavesTheErasure(t *testing.T) {
 	withErasure(t, func(t *testing.T, s *erasureSite) {
 		s.create("other", "")

@@ -39,7 +39,7 @@ func (s Spec) HomeVolume() string {
 // homeSizes checks the size of the homes and each person's share. Zero is the default of both.
 func (c *checker) homeSizes(home, quota Quantity) {
 	if home != 0 {
-		c.quantity("home", home, HomeMin, VolumeSizeLimit)
+		c.diskSize("home", home, HomeMin, VolumeSizeLimit)
 	}
 	if quota != 0 {
 		c.quantity("homeQuota", quota, HomeQuotaMin, VolumeSizeLimit)

@@ -247,6 +247,8 @@ func TestValidateRefuses(t *testing.T) {
 		"a package's options":            {func(s *Spec) { s.Packages = []string{"-oAPT::x=y"} }, "packages[0]"},
 		"too many packages":              {func(s *Spec) { s.Packages = make([]string, 201) }, "packages"},
 		"too many rolls":                 {func(s *Spec) { s.Rolls = make([]string, 51) }, "rolls"},
+		"a home of half a block":         {func(s *Spec) { s.Home = GiB + 2*KiB }, "home"},
+		"a disk of half a block":         {func(s *Spec) { s.Frontend.Disk = 8*GiB + 2*KiB }, "frontend.disk"},
 		"too small a home":               {func(s *Spec) { s.Home = 1 * MiB }, "home"},
 		"too large a home":               {func(s *Spec) { s.Home = 61 * TiB }, "home"},
 		"no users":                       {func(s *Spec) { s.Users = nil }, "users"},

@@ -115,6 +115,7 @@ const (
 type checker struct {
 	errs   []FieldError
 	stored []User // the accounts of the reservation that is changed; their keys were checked when they were stored
+	booked bool   // the specification is that of an existing reservation
 }
 
 func (c *checker) add(e FieldError) {
@@ -150,20 +151,30 @@ func (c *checker) quantity(field string, q, lo, hi Quantity) {
 	}
 }
 
+// diskSize checks the size of a disk or a volume. QEMU cannot copy a disk that is in use unless it consists of whole
+// blocks of 4 KiB. Existing reservations keep the sizes that they have.
+func (c *checker) diskSize(field string, q, lo, hi Quantity) {
+	if inRange := lo <= q && q <= hi; inRange && q%(4*KiB) != 0 && !c.booked {
+		c.bad(field, q.String(), fmt.Sprintf("a multiple of 4KiB, such as %s", (q/MiB+1)*MiB))
+	}
+	c.quantity(field, q, lo, hi)
+}
+
 // Validate checks a specification, after Defaults, against every limit that
 // needs no clock and no knowledge of the hosts. It returns nil if all is well.
-func (s Spec) Validate() []FieldError { return s.validate(len(s.Each) == 0 && !s.AllMembers, nil) }
+func (s Spec) Validate() []FieldError { return s.validate(checker{}) }
 
 // ValidateBooked is Validate for a reservation that exists. It may have lost its last account, when that
 // member left the project.
-func (s Spec) ValidateBooked() []FieldError { return s.validate(false, nil) }
+func (s Spec) ValidateBooked() []FieldError { return s.validate(checker{booked: true}) }
 
 // ValidateChanged is ValidateBooked for a specification that a change has made of a stored one. It does not check the
 // stored ssh keys and people again.
-func (s Spec) ValidateChanged(stored Spec) []FieldError { return s.validate(false, stored.Users) }
+func (s Spec) ValidateChanged(stored Spec) []FieldError {
+	return s.validate(checker{booked: true, stored: stored.Users})
+}
 
-func (s Spec) validate(needsUsers bool, stored []User) []FieldError {
-	c := checker{stored: stored}
+func (s Spec) validate(c checker) []FieldError {
 	if !nameShape.MatchString(s.Name) {
 		c.bad("name", s.Name, wantName)
 	} else if s.Slot.Repeat != "" && len(s.Name) > SeriesNameMax {
@@ -201,6 +212,7 @@ func (s Spec) validate(needsUsers bool, stored []User) []FieldError {
 	c.reach("reach", s.Reach)
 	c.reach("reachFrom", s.ReachFrom)
 	c.shares(s)
+	needsUsers := !c.booked && len(s.Each) == 0 && !s.AllMembers
 	if needsUsers || len(s.Users) > 0 {
 		c.users("users", s.Users, true)
 	}
@@ -221,7 +233,7 @@ func (c *checker) title(text string) {
 func (c *checker) shape(at string, n NodeShape) {
 	c.number(at+".cpus", n.CPUs, 1, CPUsMax)
 	c.quantity(at+".memory", n.Memory, MemoryMin, MemoryMax)
-	c.quantity(at+".disk", n.Disk, DiskMin, DiskMax)
+	c.diskSize(at+".disk", n.Disk, DiskMin, DiskMax)
 	c.nodeLimits(at+".limits", n.Limits)
 }
 

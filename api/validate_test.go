@@ -42,3 +42,16 @@ func TestValidateChangedFindsANameThatAStoredAccountHas(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyNewDisksMustConsistOfWholeBlocks(t *testing.T) {
+	odd := 1300001 * KiB
+	for _, errs := range [][]FieldError{VolumeRequest{Name: "data", Size: odd}.Validate(), VolumeChange{Size: &odd}.Validate()} {
+		if len(errs) != 1 || errs[0].Want != "a multiple of 4KiB, such as 1270MiB" {
+			t.Errorf("the errors are %v", errs)
+		}
+	}
+	booked := Spec{Name: "lab", Slot: Slot{Start: "asap", For: "1h"}, Workers: []WorkerGroup{{Count: 1}}, Rolls: []string{"slurm"}, Home: odd}.Defaults()
+	if errs := booked.ValidateBooked(); len(errs) > 0 {
+		t.Errorf("an existing reservation has the errors %v", errs)
+	}
+}

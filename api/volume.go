@@ -149,7 +149,7 @@ func (r VolumeRequest) Validate() []FieldError {
 	}
 	c.storageClass("storage", r.Storage)
 	if r.From+r.Backup == "" || r.Size != 0 {
-		c.quantity("size", r.Size, VolumeSizeMin, VolumeSizeLimit)
+		c.diskSize("size", r.Size, VolumeSizeMin, VolumeSizeLimit)
 	}
 	c.expiry(r.For, r.Expires)
 	return c.errs
@@ -164,7 +164,7 @@ func (r VolumeChange) Validate() []FieldError {
 	c.volumeSchedule("snapshots", r.Snapshots)
 	c.volumeSchedule("backups", r.Backups)
 	if r.Size != nil {
-		c.quantity("size", *r.Size, VolumeSizeMin, VolumeSizeLimit)
+		c.diskSize("size", *r.Size, VolumeSizeMin, VolumeSizeLimit)
 	}
 	if r.For != nil && *r.For == "" {
 		c.bad("for", "", wantVolumeLife)

@@ -98,3 +98,14 @@ func TestStorageCheckNamesTheDamageAndARestoreTakesTheLatestSoundBackup(t *testi
 		}
 	})
 }
+
+func TestABackupAfterACancelledSnapshotSaysThatItHasSucceeded(t *testing.T) {
+	inVirtualTimeWith(t, withBackups(), network{}, func(t *testing.T, h *realHost) {
+		h.prepare(t, "volume create course --size 1GiB")
+		time.Sleep(5 * stepEvery)
+		h.prepare(t, "volume snapshot course --no-wait", "volume cancel course")
+		if code, stdout, stderr := h.asMember(t.Context(), "volume backup course"); code != 0 || !strings.HasPrefix(stdout, "Backed up course as ") {
+			t.Errorf("exit code %d:\n%s%s", code, stdout, stderr)
+		}
+	})
+}

@@ -115,7 +115,7 @@ func transferCommand(a *app.App, c *cobra.Command, f *copyFlags, begin func(ctx 
 	return oneVolumeThen(a, c, begin, func(ctx context.Context, v api.Volume) (api.Volume, error) {
 		return awaitTransfer(ctx, a, f, v)
 	}, func(v api.Volume) {
-		if v.Transfer != nil {
+		if goesOn := v.Transfer != nil && !v.Transfer.Failed; goesOn { // a failure that is still listed is an earlier one
 			showVolume(a, v)
 		} else {
 			done(v)

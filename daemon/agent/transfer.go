@@ -252,7 +252,7 @@ func progressMeter(sizeBytes int64, doing string, progress func(string)) func(n 
 			return
 		}
 		told = time.Now()
-		text := fmt.Sprintf("%s, %d %% of the disk, %d MiB of data so far", doing, 100*at/sizeBytes, done>>20)
+		text := fmt.Sprintf("%s, %d %% of the disk, %d MiB so far", doing, 100*at/sizeBytes, done>>20)
 		if n == 0 { // a hundredth of a large disk takes minutes, and would look like a stall
 			text += fmt.Sprintf(", passing zeros at %d MiB", at>>20)
 		}

@@ -26,6 +26,8 @@ type owned[T any] struct {
 	created func(*T) time.Time // orders objects of one name that are over; nil: their name is ambiguous
 	// guard refuses the action of a caller whose role allows it; nil: the leader's calls do that.
 	guard func(*fsm.View, caller.Caller, *T) error
+	// otherKind returns the refusal of an unknown name that belongs to another kind of object, or nil. It is optional.
+	otherKind func(*fsm.View, caller.Caller, FindIn) error
 
 	missing     string // the refusal of an unknown name, as a format
 	whereListed api.Remedy
@@ -37,13 +39,14 @@ var byIDOrProject = api.Step("give its id, or name its project%s", api.Hint("--p
 
 var (
 	ownedReservations = owned[model.Reservation]{
-		byID:    (*fsm.View).Reservation,
-		all:     (*fsm.View).EachReservation,
-		name:    func(r *model.Reservation) (string, string) { return r.Project, r.Name },
-		live:    func(_ *fsm.View, r *model.Reservation) bool { return r.Live() },
-		created: func(r *model.Reservation) time.Time { return r.Created },
-		guard:   guardReservation,
-		missing: "there is no reservation %.100s", whereListed: wording.See("list", "shows those there are (--all: also those that are over)"),
+		byID:      (*fsm.View).Reservation,
+		all:       (*fsm.View).EachReservation,
+		name:      func(r *model.Reservation) (string, string) { return r.Project, r.Name },
+		live:      func(_ *fsm.View, r *model.Reservation) bool { return r.Live() },
+		created:   func(r *model.Reservation) time.Time { return r.Created },
+		guard:     guardReservation,
+		otherKind: refuseSeries,
+		missing:   "there is no reservation %.100s", whereListed: wording.See("list", "shows those there are (--all: also those that are over)"),
 		ambiguous: "%d projects have a reservation named %.100s", howChosen: byIDOrProject,
 	}
 	ownedSeries = owned[model.Series]{
@@ -154,6 +157,17 @@ func guardReservation(v *fsm.View, who caller.Caller, r *model.Reservation) erro
 	return nil
 }
 
+// refuseSeries returns the refusal of a series that was named in place of a reservation. It returns nil if the caller
+// reaches no such series.
+func refuseSeries(v *fsm.View, who caller.Caller, in FindIn) error {
+	x, err := ownedSeries.reached(v, who, in)
+	if err != nil {
+		return nil
+	}
+	return newProblem(http.StatusNotFound, api.CodeNotFound, in.ID+" is a series, not a single reservation", "").
+		Advise(wording.See("series show "+x.Name, "lists its reservations"))
+}
+
 // reached returns the object with an id or a name among those that the caller reaches.
 func (k owned[T]) reached(v *fsm.View, who caller.Caller, in FindIn) (none T, err error) {
 	if row, ok := k.byID(v, in.ID); ok {
@@ -179,6 +193,11 @@ func (k owned[T]) reached(v *fsm.View, who caller.Caller, in FindIn) (none T, er
 	}
 	switch len(found) {
 	case 0:
+		if k.otherKind != nil {
+			if err := k.otherKind(v, who, in); err != nil {
+				return none, err
+			}
+		}
 		return none, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf(k.missing, in.ID), "").Advise(k.whereListed)
 	case 1:
 		return *found[0], nil

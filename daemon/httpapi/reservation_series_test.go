@@ -41,6 +41,11 @@ func TestSeriesIsBookedChangedAndCancelled(t *testing.T) {
 			t.Errorf("repeated, it is %s, want %s", again.Series.ID, made.Series.ID)
 		}
 	})
+	for token, want := range map[string]string{studio: "drill is a series, not a single reservation", forge: "there is no reservation drill"} {
+		if p := decode[api.Problem](t, w.ask(h, token, "GET", api.PathReservations+"/drill", nil), 404); p.Detail != want {
+			t.Errorf("as a reservation, the series is refused with %q, want %q", p.Detail, want)
+		}
+	}
 	one := api.PathSeries + "/" + made.Series.ID
 	for _, path := range []string{one, api.PathSeries + "/drill"} {
 		if s := decode[api.Series](t, w.ask(h, studio, "GET", path, nil), 200); s.ID != made.Series.ID || s.Zone != "Europe/Berlin" || len(s.Reservations) != 3 {

@@ -96,7 +96,7 @@ func TestCalendarAnswersRoundTrip(t *testing.T) {
 		r,
 		OfferList{[]Offer{{ID: "o", Kind: OfferSplit, Parts: []OfferPart{{now, now, now, now}}, Shape: shape, Expires: &now}}, []string{"r"}, causes, []Offer{{Kind: OfferLater, Parts: []OfferPart{}}}, "n", []Remedy{{Text: "n"}}},
 		ChangePlan{"a", []FieldChange{{Field: "rolls", From: "a", To: "b", How: HowReplace, Note: "n", NoteParts: Verbatim("n")}}, true, now, now, []Node{{Name: "a-1"}}, []string{"slurm@2"}, cost},
-		SeriesResult{&Series{ID: "s", Except: []string{"2026-12-24"}, Created: now, Reservations: []Reservation{r}}, []SeriesDate{{"a", now, now, nil, nil, []FieldChange{{Field: "end", To: "x", How: HowInPlace}}, 1}}, []SeriesDate{{"b", now, now, []string{"r"}, causes, nil, 0}}, []string{"2031-03-30T02:30"}, "why", cost,
+		SeriesResult{&Series{ID: "s", Except: []string{"2026-12-24"}, Created: now, Reservations: []Reservation{r}}, []SeriesDate{{"a", now, now, nil, nil, []FieldChange{{Field: "end", To: "x", How: HowInPlace}}, 1, true}}, []SeriesDate{{"b", now, now, []string{"r"}, causes, nil, 0, false}}, []string{"2031-03-30T02:30"}, "why", cost,
 			&GrownSizes{Frontend: NodeShape{CPUs: 2}, Disks: []Quantity{8 * GiB}}},
 		Explanation{"1", "a", StateBooked, []string{"l"}, []NodeWhy{{"a-1", "h", "h", "w", []string{"p"}}}, []string{"b"}, causes, &now},
 		Calendar{now, now, []CalendarHost{{Name: "h", Classes: []Class{ClassCompute}, Spans: []CalendarSpan{{From: now, Until: now, Kind: "hold", CPUs: 1, Memory: GiB}}}},

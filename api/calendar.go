@@ -178,6 +178,17 @@ type SeriesResult struct {
 	Sizes *GrownSizes `json:"sizes,omitempty" doc:"of a dry run, and only if sizes that the specification leaves out have grown beyond their least defaults"`
 }
 
+// Changed counts the dates that a change has altered, or would alter in a dry run.
+func (r SeriesResult) Changed() int {
+	n := 0
+	for _, d := range r.Booked {
+		if !d.Unchanged {
+			n++
+		}
+	}
+	return n
+}
+
 // SeriesDate is one date of a series.
 type SeriesDate struct {
 	Name    string    `json:"name"`
@@ -188,6 +199,7 @@ type SeriesDate struct {
 
 	Changes     []FieldChange `json:"changes,omitempty" doc:"only in the dry run of a change: the first fields that would differ. None: the date stays as it is"`
 	MoreChanges int           `json:"moreChanges,omitempty" doc:"how many fields are left out"`
+	Unchanged   bool          `json:"unchanged,omitempty" doc:"only in the answer to a change: the date needs no change, and stays as it is"`
 }
 
 // Explanation says why a placement is where it is, or why there is none.

@@ -61,20 +61,6 @@ func OfCluster(ctx context.Context, hosts Hosts, r api.Reservation) (Known, erro
 	return k, err
 }
 
-// Absent returns the accounts of those listed people who are in a course, but not on all of its dates.
-func (l List) Absent(c api.Course) (accounts []api.User) {
-	listed := map[string]bool{}
-	for _, p := range l.People {
-		listed[p.Account] = p.Place == Has
-	}
-	for _, u := range c.Users {
-		if listed[u.Name] && slices.Contains(c.OnSomeDates, u.Name) {
-			accounts = append(accounts, u)
-		}
-	}
-	return accounts
-}
-
 func (k *Known) addCodes(ctx context.Context, hosts Hosts, id string) error {
 	codes, err := hosts.Codes(ctx, id)
 	k.Codes = append(k.Codes, codes...)

@@ -102,12 +102,11 @@ func changeDates(ctx context.Context, a *app.App, ref, from string, dryRun bool,
 		}
 		return err
 	}
-	did, count := "Changed", len(result.Booked)
+	did := "Changed"
 	if dryRun {
-		differing := slices.DeleteFunc(slices.Clone(result.Booked), func(d api.SeriesDate) bool { return len(d.Changes) == 0 })
-		did, count = "Would change", len(differing)
+		did = "Would change"
 	}
-	if err := a.Print(result, func() { showSeriesResult(a, result, did, count); showCostChange(a, result.Cost) }); err != nil {
+	if err := a.Print(result, func() { showSeriesResult(a, result, did, result.Changed()); showCostChange(a, result.Cost) }); err != nil {
 		return err
 	}
 	if (len(result.Booked) == 0 || from != "") && len(result.Missing) > 0 {
@@ -118,7 +117,7 @@ func changeDates(ctx context.Context, a *app.App, ref, from string, dryRun bool,
 
 // seriesAndLastDate returns a series as a course, and its last date that is not over. Each change of the series reaches that date.
 func seriesAndLastDate(ctx context.Context, c *client.Client, ref string) (course api.Course, last api.Reservation, err error) {
-	if course, err = c.Course(ctx, ref); err != nil || course.Current.Series == "" || ref != course.ID && ref != course.Name {
+	if course, err = c.Course(ctx, ref); err != nil || !isSeriesNamed(course, ref) {
 		s, err := c.BriefSeries(ctx, ref) // the name may also be that of a reservation
 		if err != nil {
 			return course, last, seriesGone(err)
@@ -136,8 +135,11 @@ func seriesAndLastDate(ctx context.Context, c *client.Client, ref string) (cours
 	return course, course.Current, nil
 }
 
-// changesOf describes what a dry run has found to differ on a date.
+// changesOf says that a date needs no change, or lists the fields that a dry run has found to differ.
 func changesOf(d api.SeriesDate) (phrases []string) {
+	if d.Unchanged {
+		return []string{"stays as it is"}
+	}
 	for _, f := range d.Changes {
 		phrases = append(phrases, fmt.Sprintf("%s: %s → %s", f.Field, cmp.Or(f.From, "none"), cmp.Or(f.To, "none")))
 	}

@@ -3,6 +3,7 @@ package reservation
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -30,34 +31,19 @@ work in a browser by their personal links. There are no passwords.
 
 func userListCommand(a *app.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "list CLUSTER", Short: "List a cluster's accounts", Long: "Lists a cluster's accounts with their keys. Of a cluster that runs it shows the address and\nthe fingerprint of the host key, to pass on.",
+		Use: "list CLUSTER", Short: "List a cluster's accounts", Long: "Lists a cluster's accounts with their keys. Of a cluster that runs it shows the address and\nthe fingerprint of the host key, to pass on. If CLUSTER is a series, it lists the accounts\nof all dates that are not over.",
 		Example: app.Examples("See them", "vcnctl user list mine", "Their names, for a script", "vcnctl user list mine -o json | jq -r '.items[].name'"),
 		Args:    app.ExactArgs(1, "a CLUSTER"), ValidArgsFunction: a.CompleteReservation(),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			r, err := a.Reservation(ctx, args[0])
+			if course, ok := seriesInstead(ctx, a, args[0], err); ok {
+				return listSeriesUsers(ctx, a, course)
+			}
 			if err != nil {
 				return err
 			}
-			noteBehind(a, r)
-			if hidden := r.Accounts - len(r.Spec.Users); hidden > 0 {
-				a.Note("a viewer does not see the accounts from lists of people: %d more", hidden)
-			}
-			if err := app.PrintList(a, r.Spec.Users, []string{"NAME", "ADMIN", "KEYS"}, func(u api.User) []string {
-				keys := strings.Join(keyComments(u.Keys), ", ")
-				if u.OwnKeys {
-					keys += " (a member's)"
-				} else if u.Member != "" {
-					keys += " (a member's profile)"
-				} else if u.Link {
-					keys += " (by link)"
-				}
-				return []string{u.Name, map[bool]string{true: "yes", false: "no"}[u.Admin], strings.TrimSpace(keys)}
-			}); err != nil || a.Flags.Output != app.OutputTable {
+			if err := listUsers(ctx, a, r, r.Spec.Users); err != nil || a.Flags.Output != app.OutputTable {
 				return err
-			}
-			codes, err := app.Ask(ctx, a, "the codes", func(c *client.Client) ([]api.KeyCode, error) { return c.Codes(ctx, r.ID) })
-			if err == nil { // a viewer may not list the codes
-				showWaiting(a, codes)
 			}
 			if r.Frontend != nil && progress.Runs(r) {
 				fmt.Fprintln(a.Stdout)
@@ -66,6 +52,32 @@ func userListCommand(a *app.App) *cobra.Command {
 			return nil
 		}),
 	}
+}
+
+// listUsers prints accounts. Below a table it shows who has a one-time code for the cluster r.
+func listUsers(ctx context.Context, a *app.App, r api.Reservation, users []api.User) error {
+	noteBehind(a, r)
+	if hidden := r.Accounts - len(r.Spec.Users); hidden > 0 {
+		a.Note("a viewer does not see the accounts from lists of people: %d more", hidden)
+	}
+	if err := app.PrintList(a, users, []string{"NAME", "ADMIN", "KEYS"}, func(u api.User) []string {
+		keys := strings.Join(keyComments(u.Keys), ", ")
+		if u.OwnKeys {
+			keys += " (a member's)"
+		} else if u.Member != "" {
+			keys += " (a member's profile)"
+		} else if u.Link {
+			keys += " (by link)"
+		}
+		return []string{u.Name, map[bool]string{true: "yes", false: "no"}[u.Admin], strings.TrimSpace(keys)}
+	}); err != nil || a.Flags.Output != app.OutputTable {
+		return err
+	}
+	codes, err := app.Ask(ctx, a, "the codes", func(c *client.Client) ([]api.KeyCode, error) { return c.Codes(ctx, r.ID) })
+	if err == nil { // a viewer may not list the codes
+		showWaiting(a, codes)
+	}
+	return nil
 }
 
 // keyComments returns for each key what its owner calls it, or else its kind.
@@ -163,7 +175,7 @@ vcnctl user add CLUSTER NAME --codes.`,
 	f.register(fl)
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		f.adminGiven = fl.Changed("admin")
-		return addUsers(ctx, a, f, args)
+		return adviseSeriesFlag(ctx, a, f, args[0], addUsers(ctx, a, f, args))
 	})
 	app.GroupFlags(c, app.CommonFlags("key", "admin", "users", "links", "codes", "members", "series", "dry-run"),
 		app.FlagGroup{Title: "More people", Flags: []string{"all-members", "new-codes", "column", "header"}},
@@ -220,11 +232,15 @@ func addList(ctx context.Context, a *app.App, f userFlags, args []string) error 
 		return err
 	}
 	known.Links, known.Layout = f.links, f.layout
-	add, err := newcomers(ctx, a, f, args, r, known)
+	add, err := newcomers(ctx, a, f, args, r, course.OnSomeDates, known)
 	if err != nil {
 		return err
 	}
-	add = append(add, givenList(a).read.Absent(course)...)
+	absent, err := absentAccounts(ctx, a, course, f.from)
+	if err != nil {
+		return err
+	}
+	add = append(add, absent...)
 	if f.list != "" {
 		tellPeople(a, f.dryRun)
 	}
@@ -248,7 +264,8 @@ func addList(ctx context.Context, a *app.App, f userFlags, args []string) error 
 }
 
 // newcomers reads the people who are to be added, and returns the accounts of those with keys or links.
-func newcomers(ctx context.Context, a *app.App, f userFlags, args []string, r api.Reservation, known people.Known) (add []api.User, err error) {
+// onSomeDates names the accounts that only some dates of a series have.
+func newcomers(ctx context.Context, a *app.App, f userFlags, args []string, r api.Reservation, onSomeDates []string, known people.Known) (add []api.User, err error) {
 	var list userList
 	switch {
 	case app.IsOver(r.State):
@@ -257,8 +274,10 @@ func newcomers(ctx context.Context, a *app.App, f userFlags, args []string, r ap
 		if list, err = readList(ctx, a, f.list, people.AccountSizeMax, known); err != nil {
 			return nil, err
 		}
+	case slices.Contains(onSomeDates, args[1]) && len(f.keys) == 0:
+		list.people = []listed{{Person: args[1], Account: args[1], Keys: []string{}, Note: hasAccount, place: people.Has, linked: true, existing: true}}
 	case userNamed(r.Spec.Users, args[1]) >= 0:
-		return nil, accountExists(r.Name, args[1])
+		return nil, accountExists(args[0], args[1])
 	case api.AccountFault(args[1]) != "":
 		return nil, app.Usage("invalid account", "", api.FieldError{Field: "NAME", Value: args[1], Want: api.AccountFault(args[1])})
 	case f.links:
@@ -309,7 +328,7 @@ func userKeyCommand(a *app.App) *cobra.Command {
 	f.register(fl)
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		given := f.givenKeys(a)
-		return changeUsers(ctx, a, f, args[0], func(had []api.User) (ch api.Change, err error) {
+		err := changeUsers(ctx, a, f, args[0], func(had []api.User) (ch api.Change, err error) {
 			if !f.series && userNamed(had, args[1]) < 0 {
 				return ch, app.Usage(args[0]+" has no account "+args[1], "See those there are: vcnctl user list "+args[0])
 			}
@@ -317,6 +336,7 @@ func userKeyCommand(a *app.App) *cobra.Command {
 			ch.EditUsers = []api.UserEdit{{Name: args[1], Keys: keys}}
 			return ch, err
 		})
+		return adviseSeriesFlag(ctx, a, f, args[0], err)
 	})
 	return c
 }
@@ -341,7 +361,9 @@ the code ends. Members can remove their own account from any cluster.`,
 	c.Flags().BoolVar(&f.members.all, "all-members", false, "end the rule that all members of the project have an account; only the NAMEs lose theirs")
 	f.register(c.Flags())
 	app.YesFlag(c.Flags(), &f.yes, "do not ask")
-	c.RunE = a.Run(func(ctx context.Context, args []string) error { return removeUsers(ctx, a, f, args[0], args[1:]) })
+	c.RunE = a.Run(func(ctx context.Context, args []string) error {
+		return adviseSeriesFlag(ctx, a, f, args[0], removeUsers(ctx, a, f, args[0], args[1:]))
+	})
 	return c
 }
 

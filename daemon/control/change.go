@@ -26,20 +26,28 @@ func (c *Control) Change(ctx context.Context, who caller.Caller, id string, ch a
 		return nil, err
 	}
 	defer done()
-	return c.change(ctx, who, q, id, ch, lossOf)
+	outcome, err := c.change(ctx, who, q, id, ch, lossOf)
+	return outcome.reservation, err
 }
 
 // change does what Change does, for a request that has begun.
-func (c *Control) change(ctx context.Context, who caller.Caller, q request, id string, ch api.Change, lossOf string) (*model.Reservation, error) {
+func (c *Control) change(ctx context.Context, who caller.Caller, q request, id string, ch api.Change, lossOf string) (changeOutcome, error) {
 	if err := c.checkChange(who, id, ch); err != nil {
-		return nil, err
+		return changeOutcome{}, err
 	}
 	a := &plan.Change{ID: id, Change: ch, Person: who.Person, By: who.Name, LossOf: lossOf, Sees: who.Sees, Asked: q.Requested}
 	r, err := c.commitAsk(ctx, q, a)
 	if errors.Is(err, plan.ErrNothingToDo) {
-		return a.Reservation(), nil
+		return changeOutcome{reservation: a.Reservation(), unchanged: true}, nil
 	}
-	return r, err
+	return changeOutcome{reservation: r}, err
+}
+
+// changeOutcome is the result of a change of one reservation.
+type changeOutcome struct {
+	reservation *model.Reservation // after the change
+	unchanged   bool               // the reservation needed no change
+	fields      []api.FieldChange  // what differs; only in a dry run
 }
 
 // PlanChange returns what Change would do, and does nothing.

@@ -38,8 +38,8 @@ type datesChange struct {
 	meaning *plan.SeriesChange
 }
 
-// changeFunc changes one reservation. It returns the result, and in a dry run the fields that differ.
-type changeFunc func(id string, ch api.Change) (*model.Reservation, []api.FieldChange, error)
+// changeFunc changes one reservation.
+type changeFunc func(id string, ch api.Change) (changeOutcome, error)
 
 // ChangeSeries changes all dates of a series that have not begun. It names the dates that refuse, and leaves them as they are.
 func (c *Control) ChangeSeries(ctx context.Context, who caller.Caller, id string, ch api.Change, dryRun bool) (api.SeriesResult, error) {
@@ -208,9 +208,8 @@ func checkNamedAccounts(dates []model.Reservation, ch api.Change) error {
 
 // committing returns the function that really changes a date.
 func (d *datesChange) committing(ctx context.Context) changeFunc {
-	return func(id string, ch api.Change) (*model.Reservation, []api.FieldChange, error) {
-		r, err := d.c.change(ctx, d.who, d.requestFor(id), id, ch, "")
-		return r, nil, err
+	return func(id string, ch api.Change) (changeOutcome, error) {
+		return d.c.change(ctx, d.who, d.requestFor(id), id, ch, "")
 	}
 }
 
@@ -222,25 +221,26 @@ func (d *datesChange) inTrial(ctx context.Context) (change changeFunc, cost func
 	var changed []string
 	cost = func() *api.Cost { return before.CostOf(trial.View(), c.now(), changed...) }
 	planner := c.planner.On(trial)
-	return func(id string, ch api.Change) (*model.Reservation, []api.FieldChange, error) {
+	return func(id string, ch api.Change) (changeOutcome, error) {
 		if err := c.checkChange(d.who, id, ch); err != nil {
-			return nil, nil, err
+			return changeOutcome{}, err
 		}
 		a := &plan.Change{ID: id, Change: ch, Person: d.who.Person, Sees: d.who.Sees}
 		p, err := planner.Preview(ctx, a, c.now())
 		var shown api.ChangePlan
 		if err == nil {
 			if shown = a.Show(); shown.LosesData {
-				return nil, nil, refuse(api.CodeDataLoss, "this change deletes what is on its disks", "change this date alone, and confirm the loss there")
+				return changeOutcome{}, refuse(api.CodeDataLoss, "this change deletes what is on its disks", "change this date alone, and confirm the loss there")
 			}
 			err = c.try(trial, p)
 		}
-		if err != nil && !errors.Is(err, plan.ErrNothingToDo) {
-			return nil, nil, c.problem(err)
+		unchanged := errors.Is(err, plan.ErrNothingToDo)
+		if err != nil && !unchanged {
+			return changeOutcome{}, c.problem(err)
 		}
 		now, _ := trial.View().Reservation(id)
 		changed = append(changed, id)
-		return &now, shown.Fields, nil
+		return changeOutcome{reservation: &now, unchanged: unchanged, fields: shown.Fields}, nil
 	}, cost
 }
 
@@ -274,11 +274,12 @@ func (d *datesChange) changeOne(r *model.Reservation, change changeFunc) (api.Se
 	if err != nil {
 		return date, problem(err)
 	}
-	now, fields, err := change(r.ID, one)
+	outcome, err := change(r.ID, one)
 	if err != nil {
 		return date, err
 	}
-	date.Start, date.End = now.Start, now.End
+	date.Start, date.End, date.Unchanged = outcome.reservation.Start, outcome.reservation.End, outcome.unchanged
+	fields := outcome.fields
 	date.Changes, date.MoreChanges = fields[:min(len(fields), fieldsShownMax)], max(len(fields)-fieldsShownMax, 0)
 	if d.meaning.KeepsOwnHours(r) {
 		date.Causes = wording.Plain("it keeps its own hours, which lie outside the usual ones")

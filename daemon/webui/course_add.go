@@ -25,9 +25,10 @@ type addPeopleBody struct {
 	courseAt
 	Way       string // list, person or members
 	Typed     url.Values
-	Listed    []people.Person // of a list that is looked at: first the new ones, then the corrected ones
+	Listed    []people.Person // of a list that is looked at: first the new ones, then the corrected and the absent ones
 	New       int
 	Corrected int
+	Absent    map[string]int // by account: how many of the chosen dates lack an existing account, and get it
 	Columns   listColumns
 	Notes     []string // what the author of the list may not expect
 	Problem   *api.Problem
@@ -41,6 +42,9 @@ func (b addPeopleBody) Action() string {
 	var parts []string
 	if b.New > 0 {
 		parts = append(parts, "add "+persons(b.New))
+	}
+	if len(b.Absent) > 0 {
+		parts = append(parts, "add "+persons(len(b.Absent))+" to more dates")
 	}
 	if b.Corrected > 0 {
 		parts = append(parts, "correct "+persons(b.Corrected))
@@ -69,18 +73,21 @@ func (s *Server) addPeople(w http.ResponseWriter, r *http.Request, v *visit, c c
 		}
 		b.Typed, b.Notes, b.Which.Following = f.Values, notes, f.Get(datesField) != datesThis
 		var added []string
+		var changed bool
 		switch {
 		case b.Way == "members":
-			added, err = f.words("members"), b.addMembers(r, v, f.words("members"))
+			added = f.words("members")
+			changed, err = b.addMembers(r, v, added)
 		case f.Any(unreadList):
 			err = api.Invalid("The file cannot be read.", nil)
 		default:
 			added, err = b.addList(r, v)
+			changed = len(added) > 0
 		}
 		if err != nil {
 			b.Problem, b.Listed = problemOf(err), nil
 		} else if b.Listed == nil {
-			b.showAdded(w, r, added)
+			b.showAdded(w, r, added, changed)
 			return nil
 		}
 	}
@@ -88,14 +95,15 @@ func (s *Server) addPeople(w http.ResponseWriter, r *http.Request, v *visit, c c
 }
 
 // showAdded leads to the table, and in a long one to the newcomers.
-func (b *addPeopleBody) showAdded(w http.ResponseWriter, r *http.Request, added []string) {
+func (b *addPeopleBody) showAdded(w http.ResponseWriter, r *http.Request, added []string, changed bool) {
 	done, search := "added", ""
-	if b.Way == "members" {
-		done = "changed"
-	} else if b.Corrected > 0 {
-		done = "corrected"
-	} else if len(added) == 0 {
+	switch {
+	case !changed:
 		done = "known"
+	case b.Way == "members":
+		done = "changed"
+	case b.Corrected > 0:
+		done = "corrected"
 	}
 	if len(b.Users)+len(added) > peopleShown && len(added) <= newcomersFound {
 		search = strings.Join(added, ", ")
@@ -104,7 +112,7 @@ func (b *addPeopleBody) showAdded(w http.ResponseWriter, r *http.Request, added 
 }
 
 // addMembers gives members of the project accounts. Accounts that are there stay as they are.
-func (b *addPeopleBody) addMembers(r *http.Request, v *visit, names []string) error {
+func (b *addPeopleBody) addMembers(r *http.Request, v *visit, names []string) (changed bool, err error) {
 	var ch api.Change
 	if all := b.Typed.Get("allmembers") != ""; all != b.Cluster.Spec.AllMembers {
 		ch.AllMembers = &all
@@ -127,8 +135,12 @@ func (b *addPeopleBody) addList(r *http.Request, v *visit) (accounts []string, e
 	if err != nil {
 		return nil, err
 	}
+	absent, err := b.findAbsent(r.Context(), v, list)
+	if err != nil {
+		return nil, err
+	}
 	var add []api.User
-	var fresh, corrected, same []people.Person
+	var fresh, corrected, returning, same []people.Person
 	for _, p := range list.People {
 		switch u := p.User(); {
 		case p.Place == people.Taken:
@@ -138,6 +150,8 @@ func (b *addPeopleBody) addList(r *http.Request, v *visit) (accounts []string, e
 			add, fresh = append(add, u), append(fresh, p)
 		case len(p.Differences()) > 0:
 			corrected = append(corrected, p)
+		case b.Absent[p.Account] > 0:
+			returning = append(returning, p)
 		default:
 			same = append(same, p)
 		}
@@ -145,10 +159,9 @@ func (b *addPeopleBody) addList(r *http.Request, v *visit) (accounts []string, e
 	b.New, b.Corrected, b.Notes = len(add), len(corrected), append(b.Notes, remarks(list)...)
 	needsLook := len(b.Notes) > 0 || b.Corrected > 0 || b.Way == "list" && needsPreview(list)
 	if do := b.Typed.Get("do"); do == "look" || do != "sure" && needsLook {
-		b.Listed = slices.Concat(fresh, corrected, same)
+		b.Listed = slices.Concat(fresh, corrected, returning, same)
 		return nil, nil
 	}
-	absent := list.Absent(b.Course)
 	if err := b.addAccounts(r, v, add, absent); err != nil {
 		return nil, err
 	}
@@ -164,6 +177,29 @@ func (b *addPeopleBody) addList(r *http.Request, v *visit) (accounts []string, e
 	return accounts, err
 }
 
+// findAbsent returns the existing accounts of a list that some of the chosen dates lack, and sets Absent.
+func (b *addPeopleBody) findAbsent(ctx context.Context, v *visit, list people.List) (accounts []api.User, err error) {
+	var names []string
+	for _, p := range list.People {
+		if b.Has(p) {
+			names = append(names, p.Account)
+		}
+	}
+	var absences []people.Absence
+	switch {
+	case b.Each: // each person has only their own cluster
+	case b.Which.Following:
+		absences, err = people.Absences(ctx, v, b.Course, b.from(), names)
+	default:
+		absences = people.AbsencesOn([]api.Reservation{b.Cluster}, b.Users, names)
+	}
+	b.Absent = map[string]int{}
+	for _, absence := range absences {
+		b.Absent[absence.User.Name], accounts = absence.Dates, append(accounts, absence.User)
+	}
+	return accounts, err
+}
+
 // addAccounts gives newcomers accounts and links, and adds existing accounts to the dates that lack them.
 func (b *addPeopleBody) addAccounts(r *http.Request, v *visit, newcomers, absent []api.User) (err error) {
 	switch {
@@ -174,7 +210,7 @@ func (b *addPeopleBody) addAccounts(r *http.Request, v *visit, newcomers, absent
 		spec.Each = newcomers
 		_, err = v.ReserveSeries(r.Context(), spec, false, "")
 	default:
-		err = b.changePeople(r, v, api.Change{AddUsers: slices.Concat(newcomers, absent)})
+		_, err = b.changePeople(r, v, api.Change{AddUsers: slices.Concat(newcomers, absent)})
 	}
 	var links api.LinksRequest
 	for _, u := range newcomers {

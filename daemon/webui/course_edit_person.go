@@ -59,7 +59,7 @@ func (b editPersonBody) save(r *http.Request, v *visit) (done string, err error)
 		return "", err
 	}
 	if admin := b.Typed.Has("admin"); admin != shown.Has("admin") {
-		err = b.changePeople(r, v, api.Change{EditUsers: []api.UserEdit{{Name: e.Account, Admin: &admin}}})
+		_, err = b.changePeople(r, v, api.Change{EditUsers: []api.UserEdit{{Name: e.Account, Admin: &admin}}})
 	}
 	if was := b.Person.Person; b.Person.Path != "" && was.LosesAddress(e.Over(was)) {
 		return "readdressed", err

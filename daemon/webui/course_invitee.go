@@ -80,7 +80,10 @@ func (s *Server) removeInvitee(w http.ResponseWriter, r *http.Request, v *visit,
 			return err
 		}
 	}
-	return s.askOrDo(w, r, v, q, "removed", func(ctx context.Context) error { return c.changePeople(r.WithContext(ctx), v, removal) })
+	return s.askOrDo(w, r, v, q, "removed", func(ctx context.Context) error {
+		_, err := c.changePeople(r.WithContext(ctx), v, removal)
+		return err
+	})
 }
 
 // from names the first date that a change of people reaches. From the current date on, parked dates
@@ -93,11 +96,12 @@ func (c courseAt) from() string {
 }
 
 // changePeople changes the accounts of the date and of all that follow, unless the form says otherwise.
-func (c courseAt) changePeople(r *http.Request, v *visit, ch api.Change) (err error) {
+// It reports whether an account was added or removed, or the rule for all members was switched.
+func (c courseAt) changePeople(r *http.Request, v *visit, ch api.Change) (changed bool, err error) {
 	if !c.Several() || r.PostFormValue(datesField) == datesThis {
-		_, err = v.Change(r.Context(), c.Cluster.ID, ch, "")
-	} else {
-		_, err = v.ChangeSeries(r.Context(), c.ID, c.from(), ch, false)
+		after, err := v.Change(r.Context(), c.Cluster.ID, ch, "")
+		return len(after.Spec.Users) != len(c.Cluster.Spec.Users) || after.Spec.AllMembers != c.Cluster.Spec.AllMembers, err
 	}
-	return err
+	result, err := v.ChangeSeries(r.Context(), c.ID, c.from(), ch, false)
+	return result.Changed() > 0, err
 }

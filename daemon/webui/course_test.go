@@ -173,6 +173,14 @@ func TestPeopleComeAndGoOnOneDateOrOnAllThatFollow(t *testing.T) {
 	carol := url.Values{"name": {"Carol Day"}, "mail": {"carol@a.example"}, "key": {otherKey}, "dates": {"following"}}
 	v.post(table+"/add?way=person&"+second, carol).wants(t, "carol-day", "on 2 of 3 dates")
 	s.wantDates(c, "1 2 2", accountsOfDate)
+	again := url.Values{"people": {"Carol Day <carol@a.example>"}, "do": {"look"}}
+	v.post(table+"/add", again).wants(t, "Add 1 person to more dates?", "Added to 1 date")
+	v.post(table+"/add?"+second, again).wants(t, "Nobody is new", "Stays")
+	again.Set("dates", "this")
+	v.post(table+"/add", again).wants(t, "Added to 1 date")
+	for _, dates := range []string{"this", "following"} {
+		v.post(table+"/add?way=members", url.Values{"members": {"alice"}, "dates": {dates}}).wants(t, "Nobody is new")
+	}
 	v.post(table+"/add", url.Values{"people": {"Carol Day <carol@a.example>"}}).wants(t, "They are added", "carol@home")
 	s.wantDates(c, "2 2 2", accountsOfDate)
 

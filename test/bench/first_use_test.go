@@ -30,6 +30,9 @@ func BenchmarkFirstUse(b *testing.B) {
 	check(b, testbed.Wait(b.Context(), 4*imagesMax, "the images", func() (bool, string) {
 		time.Sleep(2 * time.Second) // each question takes the processor from the build
 		images := m.images()
+		if i := slices.IndexFunc(images, func(img api.Image) bool { return img.State == "failed" }); i >= 0 {
+			b.Fatalf("an image was not built: %s", images[i].Message)
+		}
 		unbuilt := slices.ContainsFunc(images, func(img api.Image) bool { return img.State != "ready" })
 		return len(images) == firstUseImages && !unbuilt, fmt.Sprint(images)
 	}))
